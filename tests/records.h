@@ -2,22 +2,23 @@
 #ifndef TESTS_RECORDS_H
 #define TESTS_RECORDS_H
 
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 
-static inline int view_get(struct kv_read_txn *v, struct view key, struct view *value, raft_index *index)
+static inline enum err view_get(struct kv_read_txn *v, struct view key, struct view *value, raft_index *index)
 {
     struct record r = {};
-    int err = kv_read_txn_get(v, key, &r);
+    enum err err = kv_read_txn_get(v, key, &r);
 
     *value = r.value;
     *index = r.revision;
     return err;
 }
 
-static inline int read_txn_next(struct kv_read_txn *v, struct view *key, struct view *value, raft_index *index)
+static inline enum err read_txn_next(struct kv_read_txn *v, struct view *key, struct view *value, raft_index *index)
 {
     struct record r = {};
-    int err = kv_read_txn_next(v, &r);
+    enum err err = kv_read_txn_next(v, &r);
 
     *key = r.key;
     *value = r.value;
@@ -25,12 +26,12 @@ static inline int read_txn_next(struct kv_read_txn *v, struct view *key, struct 
     return err;
 }
 
-static inline int store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index,
-                            raft_index *applied)
+static inline enum err store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index,
+                                 raft_index *applied)
 {
     struct record r = {};
     struct kv_as_of as_of = {};
-    int err = kv_store_get(s, key, value, &r, &as_of);
+    enum err err = kv_store_get(s, key, value, &r, &as_of);
 
     *applied = as_of.applied;
     *index = r.revision;
@@ -42,10 +43,10 @@ static inline void part_append(struct bytes *out, struct view key, struct view v
     command_part_append(out, &(struct record){.key = key, .value = value});
 }
 
-static inline int part_take(struct view *rest, struct view *key, struct view *value)
+static inline enum err part_take(struct view *rest, struct view *key, struct view *value)
 {
     struct record r = {};
-    int err = command_part_take(rest, &r);
+    enum err err = command_part_take(rest, &r);
 
     *key = r.key;
     *value = r.value;

@@ -12,7 +12,8 @@ from typing import Iterator, NamedTuple
 SOURCE = Path(__file__).resolve().parents[2] / "src"
 
 # These functions translate their formats.
-TRANSLATING = {"advice", "conditions_raise", "reconfig_refuse", "response_send_error", "verify_error", "why_set"}
+TRANSLATING = {"advice", "conditions_raise", "reconfig_refuse", "response_send_error", "verify_error", "why_printf",
+               "why_set"}
 # These take no advice. The help text of a metric is the same on all members.
 NO_ADVICE = {"static_assert", "metric_counter", "metric_gauge"}
 # A start as etcd does not reach this code, or this code is the translation.

@@ -107,12 +107,12 @@ static void warn_of_shadowed(struct users *users)
     bytes_clear(&names);
 }
 
-int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
+enum err users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
     struct bytes meaning = {.limit = BYTES_NO_LIMIT};
     struct accounts fresh = {};
     struct permissions read;
-    int err = users_file_read(path, users->takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &read, why);
+    enum err err = users_file_read(path, users->takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &read, why);
 
     if (err != 0)
         return err;
@@ -280,10 +280,11 @@ static struct why describe_lockout(struct users *users)
             append_shown_name(&names, a->record.name);
     }
     if (count > 0)
-        why_set(&message, 0,
-                "inactive users from etcd cannot log in: %.*s%s (%zu in total); remove those that are not needed, then "
-                "run \"raftctl auth enable\"",
-                (int)names.size, (const char *)names.data, count > LOCKOUT_NAMES_MAX ? ", ..." : "", count);
+        why_printf(
+            &message,
+            "inactive users from etcd cannot log in: %.*s%s (%zu in total); remove those that are not needed, then "
+            "run \"raftctl auth enable\"",
+            (int)names.size, (const char *)names.data, count > LOCKOUT_NAMES_MAX ? ", ..." : "", count);
     bytes_clear(&names);
     bytes_clear(&array);
     return message;

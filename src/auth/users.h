@@ -61,7 +61,7 @@ void users_trust_plain_clients(struct users *users);
 /* Loads the users file, and replaces the users from the previous load. An invalid file changes
  * nothing. Sets `hash`, which members compare to detect whether their options admit the same
  * clients. The hash ignores the file's comments, white space and order. */
-int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
+enum err users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
 /* Returns a warning about the first permission in the users file that is probably a mistake, with
  * FILE:LINE, the cause and the remedy. The text is empty if there is no such permission. */
 struct why users_file_warning(struct users *users);

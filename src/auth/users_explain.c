@@ -60,26 +60,27 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
     const bool has_name = u->name[0] != '\0';
 
     if (u->certificate_error != NULL)
-        why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
-                u->certificate_error);
+        why_printf(why, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
+                   u->certificate_error);
     else if (u->is_certified && users_source_of(users, view_of_text(u->name)) == USER_OF_STORE)
-        why_set(why, 0, "the user %s was imported from etcd and is inactive: activate it with raftctl auth enable",
-                name.text);
+        why_printf(why, "the user %s was imported from etcd and is inactive: activate it with raftctl auth enable",
+                   name.text);
     else if (u->is_certified && has_name && !users_have_file(users))
-        why_set(why, 0, "the client certificate is valid, but its name %s is not a user: add it with raftctl user add",
-                name.text);
+        why_printf(why, "the client certificate is valid, but its name %s is not a user: add it with raftctl user add",
+                   name.text);
     else if (u->is_certified && has_name)
-        why_set(why, 0,
-                "the client certificate is valid, but its name %s is not in -users: add a line with that name and its "
-                "permissions, on all members",
-                name.text);
+        why_printf(
+            why,
+            "the client certificate is valid, but its name %s is not in -users: add a line with that name and its "
+            "permissions, on all members",
+            name.text);
     else if (u->is_certified)
-        why_set(why, 0, "the client certificate has no common name: issue a certificate whose CN is %s",
-                users_have_file(users) ? advice("a name in -users") : "the name of a user");
+        why_printf(why, "the client certificate has no common name: issue a certificate whose CN is %s",
+                   users_have_file(users) ? advice("a name in -users") : "the name of a user");
     else if (users_have_only_certificates(users))
-        why_set(why, 0,
-                "a client certificate signed by a CA in -tls-client-ca is required: give the client a certificate and "
-                "its key (--cert and --key)");
+        why_printf(
+            why, "a client certificate signed by a CA in -tls-client-ca is required: give the client a certificate and "
+                 "its key (--cert and --key)");
     else
         return false;
     return true;

@@ -87,7 +87,7 @@ static size_t count_of(const struct bytes *all)
 }
 
 /* Refuses a user whose name or token is in one of the first `count` permissions. */
-static int check_unique(const struct user *user, const struct bytes *all, size_t count, struct why *why)
+static enum err check_unique(const struct user *user, const struct bytes *all, size_t count, struct why *why)
 {
     const struct permission *permissions = (const struct permission *)all->data;
 
@@ -102,7 +102,7 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
     return 0;
 }
 
-static int refuse_permission(struct view permission, struct why *why)
+static enum err refuse_permission(struct view permission, struct why *why)
 {
     if (permission.size > COMMAND_KEY_MAX)
         return why_set(why, ERR_INVALID, "unknown permission, or a prefix of more than %d bytes: %.*s", COMMAND_KEY_MAX,
@@ -112,7 +112,7 @@ static int refuse_permission(struct view permission, struct why *why)
 
 /* Appends an entry for each item of "PERMISSION[,PERMISSION...]", until `all`
  * overflows. */
-static int add_permissions(const struct user *user, struct view permissions, struct bytes *all, struct why *why)
+static enum err add_permissions(const struct user *user, struct view permissions, struct bytes *all, struct why *why)
 {
     while (permissions.size > 0 && !all->overflow) {
         const struct view permission = text_cut(&permissions, ',');
@@ -134,7 +134,7 @@ static void warn_of_doubt(const struct user *user, struct view permissions, stru
 
     if (doubt == NULL)
         return;
-    why_set(why, 0, "suspicious permission prefix (%s); %s", doubt->cause, doubt->remedy);
+    why_printf(why, "suspicious permission prefix (%s); %s", doubt->cause, doubt->remedy);
     log_field_append(&field, "rights", permissions);
     log_warn("a permission has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
              certificate_format_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
@@ -153,14 +153,14 @@ struct words {
     char *rest; /* for strtok_r */
 };
 
-static int add_tokens(struct words *w, struct user *user, struct bytes *all, struct why *why)
+static enum err add_tokens(struct words *w, struct user *user, struct bytes *all, struct why *why)
 {
     const size_t of_earlier_lines = count_of(all);
 
     if (!parse_name(w->name, user))
         return why_set(why, ERR_INVALID, "a name must be at most 63 letters, digits and -_.@, followed by a space");
     do {
-        int err = 0;
+        enum err err = 0;
 
         if (!parse_hash(w->hash, user))
             return why_set(why, ERR_INVALID,
@@ -177,9 +177,9 @@ static int add_tokens(struct words *w, struct user *user, struct bytes *all, str
     return 0;
 }
 
-static int add_common_name(const struct words *w, struct user *user, struct bytes *all, struct why *why)
+static enum err add_common_name(const struct words *w, struct user *user, struct bytes *all, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (!parse_common_name(w->name, user))
         return why_set(why, ERR_INVALID,
@@ -190,11 +190,11 @@ static int add_common_name(const struct words *w, struct user *user, struct byte
     return add_permissions(user, view_of_text(w->permissions), all, why);
 }
 
-static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct why *why)
+static enum err parse_words(char *line, enum tokens tokens, struct bytes *all, struct why *why)
 {
     struct words w = {};
     struct user user = {};
-    int err = 0;
+    enum err err = 0;
 
     w.name = strtok_r(line, BLANKS, &w.rest);
     w.permissions = strtok_r(NULL, BLANKS, &w.rest);
@@ -222,7 +222,7 @@ static bool is_one_line(const char *line, size_t size)
 }
 
 /* After a valid line *why has the doubt about it, if there is one. */
-static int parse_line(char *line, size_t size, enum tokens tokens, struct bytes *all, struct why *why)
+static enum err parse_line(char *line, size_t size, enum tokens tokens, struct bytes *all, struct why *why)
 {
     if (!is_one_line(line, size))
         return why_set(why, ERR_INVALID,
@@ -234,12 +234,12 @@ static int parse_line(char *line, size_t size, enum tokens tokens, struct bytes 
 
 /* ---- the file ---- */
 
-static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct bytes *all, struct why *doubt,
-                       struct why *why)
+static enum err parse_lines(FILE *file, const char *path, enum tokens tokens, struct bytes *all, struct why *doubt,
+                            struct why *why)
 {
     char *line = NULL;
     size_t capacity = 0;
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned number = 1; err == 0; number++) {
         const ssize_t size = getline(&line, &capacity, file);
@@ -250,7 +250,7 @@ static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct 
         if (parse_line(line, (size_t)size, tokens, all, &fault) != 0)
             err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
         else if (fault.text[0] != '\0' && doubt->text[0] == '\0')
-            why_set(doubt, 0, "%s:%u: %s", path, number, fault.text);
+            why_printf(doubt, "%s:%u: %s", path, number, fault.text);
     }
     free(line);
     if (err != 0)
@@ -333,12 +333,12 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
     }
 }
 
-int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
+enum err users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
 {
     struct bytes all = {.limit = USERS_PERMISSIONS_MAX * sizeof(struct permission)};
     struct permissions read = {};
     FILE *file = NULL;
-    int err = 0;
+    enum err err = 0;
 
     if (is_unfit(path))
         return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %d MiB", path, USERS_FILE_MAX_MIB);

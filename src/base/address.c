@@ -28,7 +28,7 @@ static bool is_ipv6(const char *host)
 }
 
 /* `text` begins with a bracket. */
-static int parse_ipv6_host(struct view text, struct address *out)
+static enum err parse_ipv6_host(struct view text, struct address *out)
 {
     if (text.size < 3 || text.data[text.size - 1] != ']')
         return ERR_INVALID;
@@ -37,7 +37,7 @@ static int parse_ipv6_host(struct view text, struct address *out)
     return is_ipv6(out->host) ? 0 : ERR_INVALID;
 }
 
-static int parse_host(struct view text, struct address *out)
+static enum err parse_host(struct view text, struct address *out)
 {
     if (text.size == 0)
         text = view_of_text("localhost");
@@ -48,7 +48,7 @@ static int parse_host(struct view text, struct address *out)
     return text_consists_of(out->host, NAME_CHARS) ? 0 : ERR_INVALID;
 }
 
-static int parse_port(struct view text, uint64_t *out)
+static enum err parse_port(struct view text, uint64_t *out)
 {
     char digits[32];
 
@@ -57,14 +57,14 @@ static int parse_port(struct view text, uint64_t *out)
     return text_u64(digits, UINT16_MAX, out);
 }
 
-int address_parse_input(const char *text, uint16_t otherwise, struct address *out)
+enum err address_parse_input(const char *text, uint16_t otherwise, struct address *out)
 {
     static const char scheme[] = "http://";
     struct address found = {};
     const char *colon;
     size_t length, port_length = 0;
     uint64_t number = otherwise;
-    int err;
+    enum err err;
 
     if (strncmp(text, scheme, strlen(scheme)) == 0)
         text += strlen(scheme);
@@ -90,7 +90,7 @@ int address_parse_input(const char *text, uint16_t otherwise, struct address *ou
     return 0;
 }
 
-int address_parse(const char *text, struct address *out)
+enum err address_parse(const char *text, struct address *out)
 {
     return address_parse_input(text, 0, out);
 }
@@ -103,21 +103,21 @@ const char *address_format(const struct address *a, char *out, size_t size)
     return out;
 }
 
-int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX])
+enum err address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX])
 {
     struct address address;
-    int err = address_parse_input(text, otherwise, &address);
+    enum err err = address_parse_input(text, otherwise, &address);
 
     if (err == 0)
         address_format(&address, out, ADDRESS_MAX);
     return err;
 }
 
-int address_parse_url(const char *text, uint16_t otherwise, struct address *out)
+enum err address_parse_url(const char *text, uint16_t otherwise, struct address *out)
 {
     static const char scheme[] = "https://";
     const bool tls = strncmp(text, scheme, strlen(scheme)) == 0;
-    int err = address_parse_input(tls ? text + strlen(scheme) : text, otherwise, out);
+    enum err err = address_parse_input(tls ? text + strlen(scheme) : text, otherwise, out);
 
     if (err == 0)
         out->tls = tls;

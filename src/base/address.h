@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
 #include "base/limits.h"
 
 #define HTTP_PORT        80
@@ -25,17 +26,17 @@ struct address {
  * trailing "/" are ignored. A host may contain only letters, digits, "-", "." and "_", so that it
  * can be copied into a header or a log line. Returns ERR_INVALID for bad syntax, and ERR_TOO_LONG
  * for a host over 255 bytes. */
-int address_parse(const char *text, struct address *out);
+enum err address_parse(const char *text, struct address *out);
 /* Parses an address from user input like address_parse, but uses the port `otherwise` if the port
  * is missing or empty. Returns ERR_INVALID for a bare number, which could be a host or a port. */
-int address_parse_input(const char *text, uint16_t otherwise, struct address *out);
+enum err address_parse_input(const char *text, uint16_t otherwise, struct address *out);
 /* Parses an address like address_parse_input, but also accepts a leading "https://", which means
  * that the port uses TLS. */
-int address_parse_url(const char *text, uint16_t otherwise, struct address *out);
+enum err address_parse_url(const char *text, uint16_t otherwise, struct address *out);
 /* Formats the address into `out`, whose `size` must be at least ADDRESS_MAX. Returns `out`. */
 const char *address_format(const struct address *a, char *out, size_t size);
 /* Parses `text` with address_parse_input, and formats it into `out`, which may be `text` itself. */
-int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX]);
+enum err address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX]);
 /* Returns whether the host is "localhost", 127.x.y.z or ::1. */
 bool address_is_loopback(const char *host);
 /* Returns whether the host means every address: "", 0.0.0.0 or "::". */

@@ -132,10 +132,10 @@ static void *write_batches(void *unused)
 
 /* ---- the interface ---- */
 
-int audit_log_start(const char *path)
+enum err audit_log_start(const char *path)
 {
     file.path = path;
-    const int err = thread_start(&audit.thread, "audit", 0, write_batches, NULL);
+    const enum err err = thread_start(&audit.thread, "audit", 0, write_batches, NULL);
     is_enabled = err == 0;
     return err;
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 #define AUDIT_LINE_START "{\"time\":\"" /* every line begins with this text */
 
@@ -29,7 +30,7 @@ struct audit_status {
 
 /* Starts the thread, which opens the file. Call it at most once. `path` must remain valid. Returns
  * 0 or ERR_NO_RESOURCES. */
-int audit_log_start(const char *path);
+enum err audit_log_start(const char *path);
 /* Writes the remaining lines, but waits at most AUDIT_FINAL_WAIT_MS. It has no effect unless the
  * audit log is enabled. */
 void audit_log_stop(void);

@@ -55,7 +55,7 @@ static int spawn(const struct backup_command *c, char *file, int output, pid_t *
     return error;
 }
 
-static int explain_start(const struct backup_command *c, int error, struct why *why)
+static enum err explain_start(const struct backup_command *c, int error, struct why *why)
 {
     const char *hint = "";
 
@@ -77,7 +77,7 @@ static void forget(struct backup_command *c)
     c->pid = 0;
 }
 
-int backup_command_start(struct backup_command *c, const char *file, struct why *why)
+enum err backup_command_start(struct backup_command *c, const char *file, struct why *why)
 {
     char path[PATH_MAX]; /* absolute, so that it cannot pass for an option */
     int ends[2] = {-1, -1};
@@ -132,7 +132,7 @@ static void read_output(struct backup_command *c)
     }
 }
 
-static int explain_end(const struct backup_command *c, int status, struct why *why)
+static enum err explain_end(const struct backup_command *c, int status, struct why *why)
 {
     char how[64];
 
@@ -147,7 +147,7 @@ static int explain_end(const struct backup_command *c, int status, struct why *w
     return why_set(why, ERR_REFUSED, "%.80s %s%s%s", c->program, how, c->line[0] != '\0' ? ": " : "", c->line);
 }
 
-int backup_command_poll(struct backup_command *c, struct why *why)
+enum err backup_command_poll(struct backup_command *c, struct why *why)
 {
     int status = 0;
     const pid_t ended = waitpid(c->pid, &status, WNOHANG);

@@ -31,10 +31,10 @@ struct backup_command {
     bool has_line_ended;
 };
 
-int backup_command_start(struct backup_command *c, const char *file, struct why *why);
+enum err backup_command_start(struct backup_command *c, const char *file, struct why *why);
 /* Polls a running command. Returns ERR_AGAIN if it is still running, 0 if it has succeeded, and
  * another error if it has failed. */
-int backup_command_poll(struct backup_command *c, struct why *why);
+enum err backup_command_poll(struct backup_command *c, struct why *why);
 /* Kills the program and its children, if it is running. */
 void backup_command_stop(struct backup_command *c);
 

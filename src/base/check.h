@@ -13,6 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
+
 /* Aborts the process if the condition is false, after printing the file, line and condition. */
 #define CHECK(condition)                                                                                               \
     do {                                                                                                               \

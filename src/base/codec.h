@@ -19,7 +19,7 @@
 
 struct codec {
     bool decoding;
-    int err;           /* 0 or the first error */
+    enum err err;      /* 0 or the first error */
     struct view in;    /* when decoding: the remaining input */
     struct bytes *out; /* when encoding: the output buffer */
 };
@@ -48,7 +48,7 @@ static inline void codec_put(void *p, uint64_t v, size_t size)
 
 /* ---- internal to the cursor ---- */
 
-static inline void codec_fail(struct codec *c, int err)
+static inline void codec_fail(struct codec *c, enum err err)
 {
     if (c->err == 0)
         c->err = err;
@@ -185,7 +185,7 @@ static inline void codec_view(struct codec *c, struct view *v, size_t max)
 void codec_text(struct codec *c, char *text, size_t size);
 
 /* Returns 0 or the first error. When decoding, it returns ERR_MALFORMED if input is left over. */
-static inline int codec_finish(const struct codec *c)
+static inline enum err codec_finish(const struct codec *c)
 {
     if (c->err == 0 && c->decoding && c->in.size > 0)
         return ERR_MALFORMED;
@@ -193,9 +193,9 @@ static inline int codec_finish(const struct codec *c)
 }
 
 /* Returns the result of codec_finish, and copies `decoded` to *out only if that result is 0. */
-static inline int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size)
+static inline enum err codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size)
 {
-    int err = codec_finish(c);
+    enum err err = codec_finish(c);
 
     if (err == 0)
         memcpy(out, decoded, size);
@@ -213,7 +213,7 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
         (walk)(&c, &copy);                                                                                             \
     }
 #define CODEC_DEFINE_DECODE(name, walk)                                                                                \
-    int name##_decode(struct view in, struct name *out)                                                                \
+    enum err name##_decode(struct view in, struct name *out)                                                           \
     {                                                                                                                  \
         struct codec c = codec_decoder(in);                                                                            \
         struct name decoded = {};                                                                                      \

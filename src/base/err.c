@@ -35,30 +35,44 @@ static const struct {
     [ERR_INVALID - ERR_IO] = {"invalid argument", {}},
 };
 
-const char *err_text(int err)
+const char *err_text(enum err err)
 {
     if (err == 0)
         return "ok";
     return err >= ERR_IO && err <= ERR_INVALID ? errors[err - ERR_IO].text : "unknown error";
 }
 
-int err_from_errno(int error)
+enum err err_from_errno(int error)
 {
-    for (int err = ERR_IO; err <= ERR_INVALID; err++)
+    for (enum err err = ERR_IO; err <= ERR_INVALID; err++)
         for (const int *known = errors[err - ERR_IO].errnos; *known != 0; known++)
             if (*known == error)
                 return err;
     return error == 0 ? 0 : ERR_IO;
 }
 
-int why_set(struct why *why, int err, const char *format, ...)
+[[gnu::format(printf, 2, 0)]]
+static void fill(struct why *why, const char *format, va_list args)
+{
+    if (why != NULL)
+        vsnprintf(why->text, sizeof why->text, advice(format), args);
+}
+
+void why_printf(struct why *why, const char *format, ...)
 {
     va_list args;
 
-    if (why == NULL)
-        return err;
     va_start(args, format);
-    vsnprintf(why->text, sizeof why->text, advice(format), args);
+    fill(why, format, args);
+    va_end(args);
+}
+
+enum err why_set(struct why *why, enum err err, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    fill(why, format, args);
     va_end(args);
     return err;
 }

@@ -6,7 +6,10 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
-enum err {
+/* The compiler warns if a caller ignores a result of this type. The enum has no fixed underlying
+ * type, so it converts to and from int, which a function returns if its result is either a count or
+ * an error. 0 has no name, so cast the value to int to switch on it. */
+enum [[nodiscard]] err {
     ERR_IO = -100, /* a read, write or sync failed; the state of the file is unknown */
     /* The disk is full, or a quota or the store's size limit has been reached. Nothing was written,
      * and the error may be temporary. */
@@ -36,9 +39,9 @@ enum err {
 };
 
 /* Returns a static description without a full stop, or "ok" for 0. */
-const char *err_text(int err);
+const char *err_text(enum err err);
 /* Converts an errno value. Returns ERR_IO if no other error matches. */
-int err_from_errno(int error);
+enum err err_from_errno(int error);
 /* Returns whether an errno value means that no file descriptor or no memory is left. */
 bool err_lacks_resources(int error);
 
@@ -47,9 +50,11 @@ bool err_lacks_resources(int error);
 struct why {
     char text[400];
 };
-/* Fills *why, which may be NULL, and truncates a long message. Returns `err`, so that the caller
- * can write `return why_set(...)`. */
+/* Fills *why, which may be NULL, and truncates a long message. */
+[[gnu::format(printf, 2, 3)]]
+void why_printf(struct why *why, const char *format, ...);
+/* Does the same and returns `err`, so that the caller can write `return why_set(...)`. */
 [[gnu::format(printf, 3, 4)]]
-int why_set(struct why *why, int err, const char *format, ...);
+enum err why_set(struct why *why, enum err err, const char *format, ...);
 
 #endif

@@ -174,7 +174,7 @@ struct why logger_file_error(void)
 
     const char *hanging = logger_outputs_hanging_file();
     if (hanging != NULL)
-        why_set(&why, 0, "%.200s: a write hangs; log lines are lost", hanging);
+        why_printf(&why, "%.200s: a write hangs; log lines are lost", hanging);
     return why;
 }
 
@@ -195,9 +195,9 @@ const char *logger_priority(enum log_level level)
     return logger_outputs_is_journal(STDERR_FILENO) ? levels[level].priority : "";
 }
 
-int logger_start(void)
+enum err logger_start(void)
 {
-    int err = 0;
+    enum err err = 0;
 
     pthread_mutex_lock(&logger.lock);
     if (!logger.running) {

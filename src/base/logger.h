@@ -41,7 +41,7 @@ void logger_configure(enum log_level level, enum log_format format, const char *
 const char *logger_priority(enum log_level level);
 /* Starts the logger's thread, which handles no signals. Returns 0 or ERR_NO_RESOURCES. Do not call
  * it while logger_stop is running. */
-int logger_start(void);
+enum err logger_start(void);
 /* Writes the remaining lines and ends the thread, within about half a second, or 2 seconds if a
  * file hangs. An output that is blocked loses its unwritten lines. */
 void logger_stop(void);

@@ -113,9 +113,9 @@ static void write_stream(int fd, struct view bytes, const _Atomic uint64_t *give
     }
 }
 
-int logger_outputs_write(struct view lines, const _Atomic uint64_t *give_up_at, struct why *why)
+enum err logger_outputs_write(struct view lines, const _Atomic uint64_t *give_up_at, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     pthread_mutex_lock(&outputs.lock);
     for (size_t i = 0; i < outputs.file_count; i++) {

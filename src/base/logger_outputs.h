@@ -17,7 +17,7 @@ bool logger_outputs_are_journal(void);
 /* Writes whole lines to each output, and waits for stdout or stderr until clock_now_ms reaches
  * *give_up_at. After that time, they receive only what they accept immediately. A file can block
  * for longer. Returns the first error of a file, and sets *why. */
-int logger_outputs_write(struct view lines, const _Atomic uint64_t *give_up_at, struct why *why);
+enum err logger_outputs_write(struct view lines, const _Atomic uint64_t *give_up_at, struct why *why);
 /* Returns the path of a file on which a write hangs, or NULL. */
 const char *logger_outputs_hanging_file(void);
 

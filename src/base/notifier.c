@@ -6,7 +6,7 @@
 
 #include "base/err.h"
 
-int notifier_open(struct notifier *n)
+enum err notifier_open(struct notifier *n)
 {
     atomic_init(&n->count, 0);
     atomic_init(&n->armed, false);

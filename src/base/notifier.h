@@ -9,13 +9,15 @@
 
 #include <stdatomic.h>
 
+#include "base/err.h"
+
 struct notifier {
     int descriptor; /* an eventfd; with edge-triggered epoll, it never has to be read */
     atomic_uint count;
     atomic_bool armed;
 };
 
-int notifier_open(struct notifier *n); /* returns 0 or ERR_NO_RESOURCES */
+enum err notifier_open(struct notifier *n); /* returns 0 or ERR_NO_RESOURCES */
 void notifier_close(struct notifier *n);
 /* Increments the counter, and wakes the thread if the notifier is armed. Any thread may call it. */
 void notifier_notify(struct notifier *n);

@@ -76,7 +76,7 @@ static bool search(struct view text, struct why *why)
         const char *corruption = corruption_at(text);
 
         if (corruption != NULL) {
-            why_set(why, 0, "line %u %s", line, corruption);
+            why_printf(why, "line %u %s", line, corruption);
             return true;
         }
         (void)text_cut(&text, '\n');

@@ -66,7 +66,7 @@ struct view text_word(struct view *rest, const char *separators)
     return view_of(text.data, size);
 }
 
-int text_copy(char *out, size_t size, struct view text)
+enum err text_copy(char *out, size_t size, struct view text)
 {
     if (text.size >= size)
         return ERR_TOO_LONG;
@@ -82,7 +82,7 @@ bool text_consists_of(const char *text, const char *characters)
 }
 
 /* The number at the start of `digits`, times `factor`. */
-static int scale(const char *digits, uint64_t factor, uint64_t max, uint64_t *out)
+static enum err scale(const char *digits, uint64_t factor, uint64_t max, uint64_t *out)
 {
     uint64_t value;
 
@@ -94,7 +94,7 @@ static int scale(const char *digits, uint64_t factor, uint64_t max, uint64_t *ou
     return 0;
 }
 
-int text_u64(const char *text, uint64_t max, uint64_t *out)
+enum err text_u64(const char *text, uint64_t max, uint64_t *out)
 {
     return text_consists_of(text, DIGITS) ? scale(text, 1, max, out) : ERR_INVALID;
 }
@@ -119,7 +119,7 @@ static const struct unit *take_unit(const char **text, const struct unit *units)
     return NULL;
 }
 
-int text_size(const char *text, uint64_t max, uint64_t *out)
+enum err text_size(const char *text, uint64_t max, uint64_t *out)
 {
     static const struct unit units[] = {{1, {"", "B", "bytes"}},
                                         {1ULL << 10, {"K", "Ki", "KB", "KiB"}},
@@ -150,7 +150,7 @@ static size_t decimal_length(const char *text)
 
 /* Adds such a number times `factor`, rounded up, to *sum. The fraction is multiplied as on paper,
  * from its last digit on, so that 1.1s is 1100 exactly. */
-static int add_decimal(const char *number, uint64_t factor, uint64_t max, uint64_t *sum)
+static enum err add_decimal(const char *number, uint64_t factor, uint64_t max, uint64_t *sum)
 {
     const size_t point = strspn(number, DIGITS);
     uint64_t whole = 0, carry = 0;
@@ -165,7 +165,7 @@ static int add_decimal(const char *number, uint64_t factor, uint64_t max, uint64
     return 0;
 }
 
-static int parse_time(const char *text, uint64_t bare_factor, uint64_t max, uint64_t *out)
+static enum err parse_time(const char *text, uint64_t bare_factor, uint64_t max, uint64_t *out)
 {
     static const struct unit units[] = {{604800000, {"w", "week", "weeks"}},
                                         {86400000, {"d", "day", "days"}},
@@ -202,12 +202,12 @@ static int parse_time(const char *text, uint64_t bare_factor, uint64_t max, uint
     return 0;
 }
 
-int text_ms(const char *text, uint64_t max, uint64_t *out)
+enum err text_ms(const char *text, uint64_t max, uint64_t *out)
 {
     return parse_time(text, 1, max, out);
 }
 
-int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out)
+enum err text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out)
 {
     return parse_time(text, 1000, max, out);
 }
@@ -233,10 +233,10 @@ static uint64_t ns_of_go_unit(struct view name)
     return 0;
 }
 
-int text_go_ms(const char *text, uint64_t max, uint64_t *out)
+enum err text_go_ms(const char *text, uint64_t max, uint64_t *out)
 {
     const uint64_t max_ns = MIN(max, INT64_MAX / NS_PER_MS) * NS_PER_MS;
-    const int err = text_ms(text, max, out);
+    const enum err err = text_ms(text, max, out);
     uint64_t ns = 0;
 
     if (err != ERR_INVALID)
@@ -276,7 +276,7 @@ void text_hex(char *out, const uint8_t *bytes, size_t size)
         snprintf(out + 2 * i, 3, "%02x", bytes[i]);
 }
 
-int text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *length)
+enum err text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *length)
 {
     size_t used = 0;
 
@@ -524,7 +524,7 @@ unsigned text_json_depth(struct view json)
     return deepest;
 }
 
-int path_join(char *out, size_t size, const char *dir, const char *name)
+enum err path_join(char *out, size_t size, const char *dir, const char *name)
 {
     size_t length = strlen(dir);
     const char *slash = length == 0 || dir[length - 1] == '/' ? "" : "/";

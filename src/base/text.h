@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 #define TEXT_BYTE_ORDER_MARK "\xef\xbb\xbf" /* in UTF-8; Windows editors begin files with it */
 
@@ -24,23 +25,23 @@ struct view text_trim(struct view text, const char *blanks);
 bool text_consists_of(const char *text, const char *characters);
 /* Copies `text` and appends a NUL. Returns ERR_TOO_LONG if it does not fit in `size` bytes, and
  * ERR_INVALID if it contains a NUL. */
-int text_copy(char *out, size_t size, struct view text);
+enum err text_copy(char *out, size_t size, struct view text);
 
 /* Parses decimal digits, without a sign or spaces. Returns ERR_INVALID for any other input, and
  * ERR_TOO_LONG if the number exceeds `max` or 64 bits. */
-int text_u64(const char *text, uint64_t max, uint64_t *out);
+enum err text_u64(const char *text, uint64_t max, uint64_t *out);
 /* Parses a size in bytes: digits and optionally K, M, G or T (powers of 1024), with or without "i",
  * "B" or both, as in 10m, 64Mi or 10 GB. Case is ignored, and spaces may surround the number.
  * Returns the same errors as text_u64. */
-int text_size(const char *text, uint64_t max, uint64_t *out);
+enum err text_size(const char *text, uint64_t max, uint64_t *out);
 /* These functions parse a duration into milliseconds: numbers with the units w, d, h, m, s and ms
  * in this order, such as 7d, 1.5s or 1h30m. A fraction of a millisecond is rounded up. Case, spaces
  * and errors are handled as in text_size. A number without a unit means milliseconds for text_ms,
  * and seconds for text_seconds_to_ms. */
-int text_ms(const char *text, uint64_t max, uint64_t *out);
-int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out);
+enum err text_ms(const char *text, uint64_t max, uint64_t *out);
+enum err text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out);
 /* Like text_ms, but also accepts Go's durations, such as +3s, 3.s, 30s1m and 3000000us. */
-int text_go_ms(const char *text, uint64_t max, uint64_t *out);
+enum err text_go_ms(const char *text, uint64_t max, uint64_t *out);
 
 /* Returns the value of a hexadecimal digit, or -1 for any other character. */
 int text_hex_value(uint8_t c);
@@ -49,7 +50,7 @@ void text_hex(char *out, const uint8_t *bytes, size_t size);
 /* Decodes one level of percent-encoding. Any byte may result, including NUL, and "+" stays "+".
  * Returns ERR_MALFORMED for a "%" without two hex digits, and ERR_TOO_LONG if the result exceeds
  * `size` bytes. On failure *length is unchanged, but `out` may have been modified. */
-int text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *length);
+enum err text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *length);
 /* Percent-encodes all bytes except "/" and RFC 3986's unreserved characters, in upper-case hex. */
 void text_percent_encode(struct bytes *out, struct view in);
 
@@ -83,6 +84,6 @@ void text_json_escape_for_log(struct bytes *out, struct view in);
 unsigned text_json_depth(struct view json);
 
 /* Writes "dir/name" to `out`. Returns ERR_TOO_LONG if it does not fit. */
-int path_join(char *out, size_t size, const char *dir, const char *name);
+enum err path_join(char *out, size_t size, const char *dir, const char *name);
 
 #endif

@@ -41,7 +41,7 @@ bool thread_stop_is_requested(void)
     return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
 }
 
-int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run)(void *), void *arg)
+enum err thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run)(void *), void *arg)
 {
     pthread_attr_t attributes;
     sigset_t before;

@@ -130,7 +130,7 @@ static bool to_seconds(const struct fields *f, int64_t *out)
     return parts.tm_mon == f->month - 1; /* timegm makes a day of March of 30 February */
 }
 
-int timestamp_parse(struct view text, uint64_t *wall_ms, struct why *why)
+enum err timestamp_parse(struct view text, uint64_t *wall_ms, struct why *why)
 {
     struct view rest = text_trim(text, " ");
     struct fields f = {};

@@ -25,6 +25,6 @@ struct timestamp timestamp_of(uint64_t wall_ms);
  *
  * A fraction of a millisecond is dropped, a leap second is the last millisecond of its minute, and
  * a time before 1970 is 0. On ERR_INVALID, *why states the cause without quoting `text`. */
-int timestamp_parse(struct view text, uint64_t *wall_ms, struct why *why);
+enum err timestamp_parse(struct view text, uint64_t *wall_ms, struct why *why);
 
 #endif

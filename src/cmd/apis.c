@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "etcd/etcd.h"
 
-static int listen_for_clients(struct apis *a, const struct options *o, const char *bind, struct listener listener,
-                              struct why *why)
+static enum err listen_for_clients(struct apis *a, const struct options *o, const char *bind, struct listener listener,
+                                   struct why *why)
 {
     const struct http_binding http_api = {&api_protocol, &a->client_port};
 
@@ -22,7 +22,7 @@ static int listen_for_clients(struct apis *a, const struct options *o, const cha
     return http_listen(a->http, bind, &listener, why);
 }
 
-static int listen_for_administrators(struct apis *a, const struct options *o, struct why *why)
+static enum err listen_for_administrators(struct apis *a, const struct options *o, struct why *why)
 {
     struct listener listener = {.port = (uint16_t)o->admin_port, .option = "-admin"};
 
@@ -31,7 +31,7 @@ static int listen_for_administrators(struct apis *a, const struct options *o, st
     return http_listen(a->http, o->listen, &listener, why);
 }
 
-static int listen_for_monitors(struct apis *a, const char *bind, struct listener listener, struct why *why)
+static enum err listen_for_monitors(struct apis *a, const char *bind, struct listener listener, struct why *why)
 {
     a->metrics_port = api_metrics_port(a->context);
     listener.http1[0] = (struct http_binding){&etcd_health_protocol, a->etcd};
@@ -39,7 +39,7 @@ static int listen_for_monitors(struct apis *a, const char *bind, struct listener
     return http_listen(a->http, bind, &listener, why);
 }
 
-static int listen_at_endpoint(struct apis *a, const struct options *o, const struct endpoint *at, struct why *why)
+static enum err listen_at_endpoint(struct apis *a, const struct options *o, const struct endpoint *at, struct why *why)
 {
     const struct listener listener = {.port = at->address.port,
                                       .option = at->flag,
@@ -53,7 +53,7 @@ static int listen_at_endpoint(struct apis *a, const struct options *o, const str
     return listen_for_clients(a, o, at->address.host, listener, why);
 }
 
-static int listen_at_endpoints(struct apis *a, const struct options *o, struct why *why)
+static enum err listen_at_endpoints(struct apis *a, const struct options *o, struct why *why)
 {
     static const char *const port_options[] = {
         [PROFILE_RAFTD] = "-port",
@@ -62,7 +62,7 @@ static int listen_at_endpoints(struct apis *a, const struct options *o, struct w
         [PROFILE_BALSA] = "-http-server-port",
     };
     const struct listener listener = {.port = (uint16_t)o->port, .option = port_options[o->profile]};
-    int err = 0;
+    enum err err = 0;
 
     if (o->endpoint_count == 0)
         return listen_for_clients(a, o, options_client_bind(o), listener, why);
@@ -71,7 +71,7 @@ static int listen_at_endpoints(struct apis *a, const struct options *o, struct w
     return err;
 }
 
-int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why)
+enum err apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why)
 {
     const struct http_options http = {
         .workers = o->workers,
@@ -81,7 +81,7 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     };
     const struct address *metrics = &o->server->metrics_address;
     struct apis *a = xcalloc(1, sizeof *a);
-    int err;
+    enum err err;
 
     a->http = http_new(&http);
     a->context = api_context_new(&o->api, node, o->users, a->http);

@@ -22,7 +22,7 @@ struct apis_options {
     struct api_options api;
     /* If not NULL, called once the ports are bound. Clients can already connect, but are served
      * only after the callback has returned 0. */
-    int (*before_serving)(struct node *node);
+    enum err (*before_serving)(struct node *node);
 };
 
 struct apis {
@@ -36,7 +36,7 @@ struct apis {
 
 /* Opens the ports and starts serving. On failure, sets *why and returns ERR_IN_USE or another
  * error. */
-int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why);
+enum err apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why);
 void apis_stop(struct apis *a); /* joins all threads and frees everything; `a` may be NULL */
 
 #endif

@@ -79,9 +79,9 @@ static void occupy_standard_descriptors(void)
 }
 
 /* With -env-file the first pass only finds that file, and may fail for lack of its variables. */
-static int parse_with_env_file(int argc, char **argv, struct options *options, struct why *why)
+static enum err parse_with_env_file(int argc, char **argv, struct options *options, struct why *why)
 {
-    int err = options_parse(argc, argv, options, why);
+    enum err err = options_parse(argc, argv, options, why);
 
     if (options->env_file == NULL || options->help || options->version)
         return err;
@@ -91,9 +91,9 @@ static int parse_with_env_file(int argc, char **argv, struct options *options, s
     return options_parse(argc, argv, options, why);
 }
 
-static int parse(int argc, char **argv, struct options *options, struct why *why)
+static enum err parse(int argc, char **argv, struct options *options, struct why *why)
 {
-    int err = parse_with_env_file(argc, argv, options, why);
+    enum err err = parse_with_env_file(argc, argv, options, why);
     const char *word = argc > 1 && argv[1][0] != '-' ? argv[1] : options->datadir;
 
     if (options->profile != PROFILE_RAFTD || word == NULL)
@@ -117,7 +117,7 @@ static int run(struct options *o, struct as_etcd *etcd)
     static struct start_survey own;
     struct start_survey *survey = etcd != NULL ? &etcd->survey : &own;
     struct why why = {};
-    int err = 0;
+    enum err err = 0;
 
     if (start_check_outside_datadir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);

@@ -34,7 +34,7 @@
 
 /* Empties DATADIR. Id 0: the member gets a new random one. A member that was alone in its own
  * cluster and is invited keeps its id, which no other cluster has seen. */
-static int initialise_member(struct run *r, raft_id id, struct why *why)
+static enum err initialise_member(struct run *r, raft_id id, struct why *why)
 {
     const struct identity *old = datadir_identity(r->datadir);
     const bool was_in_cluster = old->is_fenced || old->removed;
@@ -51,10 +51,10 @@ static int initialise_member(struct run *r, raft_id id, struct why *why)
 
 /* The other members may have been lost since the leader refused this one. Then an old copy is all
  * that is left of the keys. */
-static int replace_old_copy(struct run *r, struct why *why)
+static enum err replace_old_copy(struct run *r, struct why *why)
 {
     const struct identity *identity = datadir_identity(r->datadir);
-    int err = 0;
+    enum err err = 0;
 
     log_info("an older copy is emptied when another member answers: datadir=%s", r->options->datadir);
     r->join.id = identity->id;
@@ -72,10 +72,10 @@ static bool is_blank(const struct run *r)
     return identity_state(datadir_identity(r->datadir)) == IDENTITY_BLANK;
 }
 
-static int bootstrap(struct run *r, struct why *why)
+static enum err bootstrap(struct run *r, struct why *why)
 {
     const struct identity *i = datadir_identity(r->datadir);
-    const int err =
+    const enum err err =
         node_bootstrap(r->options, options_list_peer_ports(r->options) ? r->poll.absent : "", r->datadir, why);
 
     r->new_cluster = err == 0;
@@ -108,7 +108,7 @@ static enum join_mode join_mode_for(enum start_action action, const struct optio
 }
 
 /* Begins step 3 of the plan: refuses, or erases what the action replaces. */
-static int begin_action(struct run *r, enum start_action *action, struct why *why)
+static enum err begin_action(struct run *r, enum start_action *action, struct why *why)
 {
     const struct options *o = r->options;
     const struct identity *i = datadir_identity(r->datadir);
@@ -166,7 +166,7 @@ static const char *peer_url_of(struct run *r)
     return r->peer_url;
 }
 
-static int serve_clients(struct run *r, struct why *why)
+static enum err serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
     struct apis_options apis = {
@@ -197,10 +197,10 @@ static int serve_clients(struct run *r, struct why *why)
     return apis_start(&apis, r->node, &r->apis, why);
 }
 
-static int open_datadir(struct run *r, struct why *why)
+static enum err open_datadir(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
-    int err = security_files_load(&r->files, why); /* each HTTP server takes a TLS context */
+    enum err err = security_files_load(&r->files, why); /* each HTTP server takes a TLS context */
 
     datadir_close(r->datadir);
     r->datadir = NULL;
@@ -227,13 +227,13 @@ static enum opening opening_for(enum start_action action)
     return OPEN_BLANK;
 }
 
-static int open_member(struct run *r, enum opening opening, struct why *why)
+static enum err open_member(struct run *r, enum opening opening, struct why *why)
 {
     const struct options *o = r->options;
     struct node_setup setup = {
         .secret = r->files.secret, .is_imported = r->survey->is_imported, .founders = r->poll.present};
     struct service_status status;
-    int err = 0;
+    enum err err = 0;
 
     memcpy(setup.users_hash, r->files.users_hash, sizeof setup.users_hash);
     r->join.id = datadir_identity(r->datadir)->id;
@@ -327,10 +327,10 @@ static void close_member(struct run *r, uint64_t until)
     r->join.node = NULL;
 }
 
-static int join_cluster(struct run *r, struct why *why)
+static enum err join_cluster(struct run *r, struct why *why)
 {
     struct identity joined = {};
-    int err = join_run(&r->join, &joined, why);
+    enum err err = join_run(&r->join, &joined, why);
 
     if (err == 0 && !r->options->ignore_backup_auth)
         err = node_set_backup_auth(r->node, joined.backup_auth, why);
@@ -356,7 +356,7 @@ static int join_cluster(struct run *r, struct why *why)
 }
 
 /* Returns once a listed server has a cluster, or this server may bootstrap it. */
-static int await_founders(struct run *r, struct why *why)
+static enum err await_founders(struct run *r, struct why *why)
 {
     const unsigned listed = (unsigned)r->options->cluster_size;
     const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
@@ -366,7 +366,7 @@ static int await_founders(struct run *r, struct why *why)
         log_warn("this server has seen an earlier cluster, so a new one needs all listed members: to-do=\"start them; "
                  "if no data is left, use a new data directory\"");
     sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
-    const int err = join_poll_others(&r->join, needed, &r->poll, why);
+    const enum err err = join_poll_others(&r->join, needed, &r->poll, why);
     if (err != 0)
         return err;
     if (r->poll.is_taken) {
@@ -382,12 +382,12 @@ static int await_founders(struct run *r, struct why *why)
 }
 
 /* The wait may have been long enough for an operator to mount or restore the directory. */
-static int bootstrap_after_wait(struct run *r, struct why *why)
+static enum err bootstrap_after_wait(struct run *r, struct why *why)
 {
     enum start_action action = START_BOOTSTRAP;
 
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    int err = open_datadir(r, why);
+    enum err err = open_datadir(r, why);
 
     if (err != 0)
         return err;
@@ -401,11 +401,11 @@ static int bootstrap_after_wait(struct run *r, struct why *why)
 }
 
 /* The first server of raftexample's list waits with closed ports. The others simply try to join. */
-static int form_raftexample_cluster(struct run *r, struct why *why)
+static enum err form_raftexample_cluster(struct run *r, struct why *why)
 {
     if (r->options->id != 1)
         return open_member(r, OPEN_BLANK, why);
-    const int err = await_founders(r, why);
+    const enum err err = await_founders(r, why);
 
     if (err != 0)
         return err;
@@ -417,11 +417,11 @@ static int form_raftexample_cluster(struct run *r, struct why *why)
 /* Waits for the other members of -cluster, and leaves the member open. If none of them has a
  * cluster, the first of the list bootstraps it. Servers wait with open ports, so that /livez is
  * answered. */
-static int form_cluster(struct run *r, struct why *why)
+static enum err form_cluster(struct run *r, struct why *why)
 {
     if (r->options->profile == PROFILE_RAFTEXAMPLE)
         return form_raftexample_cluster(r, why);
-    int err = open_member(r, OPEN_BLANK, why);
+    enum err err = open_member(r, OPEN_BLANK, why);
 
     if (err == 0)
         err = await_founders(r, why);
@@ -433,13 +433,13 @@ static int form_cluster(struct run *r, struct why *why)
 }
 
 /* Carries out step 3 of the plan, up to an open member. An invited server has no plan. */
-static int start_member(struct run *r, struct why *why)
+static enum err start_member(struct run *r, struct why *why)
 {
     enum start_action action = START_RESUME;
 
     if (r->join.mode == JOIN_INVITED && is_blank(r))
         return open_member(r, OPEN_BLANK, why);
-    const int err = begin_action(r, &action, why);
+    const enum err err = begin_action(r, &action, why);
 
     if (err != 0)
         return err;
@@ -451,7 +451,7 @@ static int start_member(struct run *r, struct why *why)
 /* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
 static enum node_news serve(struct run *r, struct why *why)
 {
-    int err = open_datadir(r, why);
+    enum err err = open_datadir(r, why);
 
     if (err == 0)
         err = start_member(r, why);
@@ -476,7 +476,7 @@ static void record_removal(struct run *r)
 }
 
 /* The next start refuses this DATADIR, or empties it for -rejoin. */
-static int record_old_copy(struct run *r, struct why *why)
+static enum err record_old_copy(struct run *r, struct why *why)
 {
     const struct identity *i = datadir_identity(r->datadir);
 
@@ -525,7 +525,7 @@ bool run_server(struct start_survey *s, const struct options *o, struct why *why
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
     if (o->audit_log != NULL && audit_log_start(o->audit_log) != 0) {
-        why_set(why, ERR_NO_RESOURCES, "no thread can be started: see ulimit -u");
+        why_printf(why, "no thread can be started: see ulimit -u");
         return false;
     }
     if (security_files_init(&r.files, o, why) != 0)
@@ -538,12 +538,12 @@ bool run_server(struct start_survey *s, const struct options *o, struct why *why
     return ending != NODE_FAILED;
 }
 
-int run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why)
+enum err run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why)
 {
     struct options *o = xmalloc(sizeof *o);
     static struct start_survey survey = {.is_imported = true};
     struct run r = {.options = o, .survey = &survey};
-    int err = 0;
+    enum err err = 0;
 
     *o = *given;
     o->datadir = datadir;

@@ -3,6 +3,7 @@
 #define CMD_RUN_H
 
 #include "auth/users.h"
+#include "base/err.h"
 #include "cmd/options/options.h"
 #include "cmd/start/survey.h"
 #include "net/tls.h"
@@ -15,8 +16,8 @@ bool run_server(struct start_survey *s, const struct options *o, struct why *why
  * server belongs to no cluster: it responds to probes and status requests, and rejects all others.
  * Returns the error of the start, or the result of `work`. */
 struct node;
-typedef int run_work(void *context, struct node *node, struct why *why);
-int run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why);
+typedef enum err run_work(void *context, struct node *node, struct why *why);
+enum err run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why);
 
 /* Runs raftd -check, which changes nothing. Prints a line to stderr for each error, or a line to
  * stdout that says what a start would do. Returns the exit status. */
@@ -33,7 +34,7 @@ void start_check_certificate(const struct options *o, const struct tls_context *
  * variable of etcd, such as ETCD_CLIENT_CERT_AUTH. */
 void start_check_admission(struct users *users, const struct options *o);
 /* Returns ERR_INVALID if -backup-dir or -audit-log is inside DATADIR. */
-int start_check_outside_datadir(const struct options *o, const char *datadir, struct why *why);
+enum err start_check_outside_datadir(const struct options *o, const char *datadir, struct why *why);
 /* Warns about backup options that cannot work. The member still starts. */
 void start_check_backups(const struct options *o);
 

@@ -135,11 +135,12 @@ static void report_missing_data(struct run *r)
     struct why message = {};
 
     if (dir_contains(r->options->datadir, MEMBER_DIR_RESET))
-        why_set(&message, 0,
-                "raftd-data was missing at a start, so this member was reset to %s; to undo that and all later "
-                "writes, stop it and replace raftd-data by the previous one or a restored backup; to accept it, check "
-                "the authentication and delete raftd-data" MEMBER_DIR_RESET "; " MARKER_MANUAL,
-                start_survey_describe_substitute(r->survey));
+        why_printf(
+            &message,
+            "raftd-data was missing at a start, so this member was reset to %s; to undo that and all later "
+            "writes, stop it and replace raftd-data by the previous one or a restored backup; to accept it, check "
+            "the authentication and delete raftd-data" MEMBER_DIR_RESET "; " MARKER_MANUAL,
+            start_survey_describe_substitute(r->survey));
     warn_once(r, CONDITION_DATA_WAS_MISSING, message.text);
 }
 
@@ -194,15 +195,16 @@ static void follow_peer_url(struct run *r)
         return;
     save_peer(r, recorded);
     if (strcasecmp(recorded, o->flag_peer) != 0)
-        why_set(&message, 0,
-                "the cluster knows this member at %s, but its flags advertise %s; restart it with the cluster's URL in "
-                "--listen-peer-urls and --initial-advertise-peer-urls, or run etcdctl member update",
-                recorded, o->flag_peer);
+        why_printf(
+            &message,
+            "the cluster knows this member at %s, but its flags advertise %s; restart it with the cluster's URL in "
+            "--listen-peer-urls and --initial-advertise-peer-urls, or run etcdctl member update",
+            recorded, o->flag_peer);
     else if (o->has_unused_peer_urls)
-        why_set(&message, 0,
-                "members connect only to %s, and do not fail over to the other peer URLs; remove those from "
-                "--initial-advertise-peer-urls, or advertise one host name that has all the addresses",
-                recorded);
+        why_printf(&message,
+                   "members connect only to %s, and do not fail over to the other peer URLs; remove those from "
+                   "--initial-advertise-peer-urls, or advertise one host name that has all the addresses",
+                   recorded);
     warn_once(r, CONDITION_PEER_URL_UNUSED, message.text);
 }
 
@@ -259,7 +261,7 @@ static void report_log_file(struct run *r)
     struct why message = {};
 
     if (error.text[0] != '\0')
-        why_set(&message, 0, "a file in --log-outputs cannot be written: %.320s", error.text);
+        why_printf(&message, "a file in --log-outputs cannot be written: %.320s", error.text);
     if (node_set_condition(r->node, CONDITION_LOG_FILE_UNWRITABLE, message.text))
         log_warn("log file not writable: error=\"%s\"", error.text);
 }
@@ -282,14 +284,14 @@ static struct why describe_crowding(const struct crowding *c, unsigned limit)
     if (c->connections == 0)
         return message;
     if (c->user[0] != '\0')
-        why_set(&holder, 0, "the user %.80s has %u (%u from %s)", users_format_name(c->user).text, c->of_tenant,
-                c->of_ip, c->ip);
+        why_printf(&holder, "the user %.80s has %u (%u from %s)", users_format_name(c->user).text, c->of_tenant,
+                   c->of_ip, c->ip);
     else
-        why_set(&holder, 0, "the address %s has %u", c->ip, c->of_tenant);
-    why_set(&message, 0,
-            "%u of %u connections are in use, and %.180s, with %u waiting requests, which are ended at the limit; "
-            "look for a leak in that client, or raise ulimit -n",
-            c->connections, limit, holder.text, c->waiting);
+        why_printf(&holder, "the address %s has %u", c->ip, c->of_tenant);
+    why_printf(&message,
+               "%u of %u connections are in use, and %.180s, with %u waiting requests, which are ended at the limit; "
+               "look for a leak in that client, or raise ulimit -n",
+               c->connections, limit, holder.text, c->waiting);
     return message;
 }
 
@@ -312,14 +314,14 @@ static void report_audit_log(struct run *r)
     const struct audit_status status = audit_log_status();
 
     if (status.hangs)
-        why_set(&failure, 0, "a write to the audit log %.100s hangs; %s", path, remedy);
+        why_printf(&failure, "a write to the audit log %.100s hangs; %s", path, remedy);
     else if (status.error != 0)
-        why_set(&failure, 0, "the audit log %.100s cannot be written: %s; %s", path, strerror(status.error), remedy);
+        why_printf(&failure, "the audit log %.100s cannot be written: %s; %s", path, strerror(status.error), remedy);
     if (status.dropped > 0 && clock_now_ms() < status.dropped_ms + AUDIT_GAP_SHOWN_MS)
-        why_set(&gap, 0,
-                "the audit log has lost %" PRIu64 " lines since this member started; find the event \"gap\" in the "
-                "file, and take the missing changes from another member's audit log",
-                status.dropped);
+        why_printf(&gap,
+                   "the audit log has lost %" PRIu64 " lines since this member started; find the event \"gap\" in the "
+                   "file, and take the missing changes from another member's audit log",
+                   status.dropped);
     warn_once(r, CONDITION_AUDIT_LOG_FAILS, failure.text);
     warn_once(r, CONDITION_AUDIT_LOG_GAP, gap.text);
 }
@@ -333,9 +335,9 @@ static void describe_dns_failure(const char *host, struct why *why)
         return;
     if (why->text[0] != '\0' && status.has_addresses)
         return;
-    why_set(why, 0, "the host name %.200s cannot be resolved (%s), so this member %s; check DNS", host,
-            status.error != NULL ? status.error : "no response yet",
-            status.has_addresses ? "uses its last known address" : "cannot connect to that peer");
+    why_printf(why, "the host name %.200s cannot be resolved (%s), so this member %s; check DNS", host,
+               status.error != NULL ? status.error : "no response yet",
+               status.has_addresses ? "uses its last known address" : "cannot connect to that peer");
 }
 
 /* Followers rarely connect to each other, but need each other's addresses when the leader fails. */

@@ -19,7 +19,7 @@ struct tls_read {
 };
 
 /* Leaves *out unchanged without -tls-ca. */
-static int read_trust(const struct options *o, struct tls_context **out, struct why *why)
+static enum err read_trust(const struct options *o, struct tls_context **out, struct why *why)
 {
     if (o->tls_ca == NULL)
         return 0;
@@ -27,7 +27,7 @@ static int read_trust(const struct options *o, struct tls_context **out, struct 
 }
 
 /* Leaves *out unchanged without -tls-cert. */
-static int read_server(const struct options *o, struct tls_context **out, struct why *why)
+static enum err read_server(const struct options *o, struct tls_context **out, struct why *why)
 {
     const struct tls_files files = {.certificate = o->tls_cert,
                                     .key = o->tls_key,
@@ -40,11 +40,11 @@ static int read_server(const struct options *o, struct tls_context **out, struct
     return tls_context_new(&files, out, why);
 }
 
-static int read_tls(struct security_files *f, struct tls_read *out, struct why *why)
+static enum err read_tls(struct security_files *f, struct tls_read *out, struct why *why)
 {
     const struct options *o = f->options;
     struct tls_context *trust = NULL, *server = NULL;
-    int err = 0;
+    enum err err = 0;
 
     file_watch_record_read(&f->client.watch);
     f->client.reload_at_s = 0;
@@ -70,10 +70,10 @@ static void use_tls(struct security_files *f, const struct tls_read *files)
     f->tls_info = files->facts;
 }
 
-static int load_tls(struct security_files *f, struct why *why)
+static enum err load_tls(struct security_files *f, struct why *why)
 {
     struct tls_read files;
-    const int err = read_tls(f, &files, why);
+    const enum err err = read_tls(f, &files, why);
 
     if (err == 0)
         use_tls(f, &files);
@@ -81,16 +81,16 @@ static int load_tls(struct security_files *f, struct why *why)
 }
 
 /* Other members would reject the certificate if *unsuitable receives a text. */
-static int read_peer_tls(struct security_files *f, struct tls_context **out, struct validity *dates,
-                         struct why *unsuitable, struct why *why)
+static enum err read_peer_tls(struct security_files *f, struct tls_context **out, struct validity *dates,
+                              struct why *unsuitable, struct why *why)
 {
     file_watch_record_read(&f->peer.watch);
     f->peer.reload_at_s = 0;
-    const int err = peer_tls_load(f->options, out, why);
+    const enum err err = peer_tls_load(f->options, out, why);
 
     if (err != 0)
         return err;
-    const int verdict = peer_tls_check_own(*out, f->options, dates, unsuitable);
+    const enum err verdict = peer_tls_check_own(*out, f->options, dates, unsuitable);
 
     /* A list that revokes this member's certificate still applies to the other certificates. */
     if (verdict == 0 || verdict == ERR_REFUSED)
@@ -103,11 +103,11 @@ static int read_peer_tls(struct security_files *f, struct tls_context **out, str
     return why_set(why, ERR_INVALID, "%s", unsuitable->text);
 }
 
-static int load_peer_tls(struct security_files *f, struct why *why)
+static enum err load_peer_tls(struct security_files *f, struct why *why)
 {
     struct tls_context *tls = NULL;
     struct why unsuitable = {};
-    const int err = read_peer_tls(f, &tls, &f->peer.dates, &unsuitable, why);
+    const enum err err = read_peer_tls(f, &tls, &f->peer.dates, &unsuitable, why);
 
     if (err != 0)
         return err;
@@ -118,19 +118,19 @@ static int load_peer_tls(struct security_files *f, struct why *why)
     return 0;
 }
 
-static int load_secret(struct security_files *f, struct why *why)
+static enum err load_secret(struct security_files *f, struct why *why)
 {
     file_watch_record_read(&f->secret_file);
     return secret_load(f->options->secret, &f->secret, why);
 }
 
-static int load_users(struct security_files *f, struct why *why)
+static enum err load_users(struct security_files *f, struct why *why)
 {
     file_watch_record_read(&f->users_file);
     return users_load(f->users, f->options->users, f->users_hash, why);
 }
 
-int security_files_init(struct security_files *f, const struct options *o, struct why *why)
+enum err security_files_init(struct security_files *f, const struct options *o, struct why *why)
 {
     const struct peer_tls_options *peer = &o->peer_tls;
 
@@ -160,9 +160,9 @@ void security_files_clear(struct security_files *f)
     users_free(f->users);
 }
 
-int security_files_load(struct security_files *f, struct why *why)
+enum err security_files_load(struct security_files *f, struct why *why)
 {
-    int err = f->options->secret != NULL ? load_secret(f, why) : 0;
+    enum err err = f->options->secret != NULL ? load_secret(f, why) : 0;
 
     if (err == 0 && f->peer.path != NULL)
         err = load_peer_tls(f, why);
@@ -202,8 +202,8 @@ static void report_reload(struct node *n, enum condition refused, const char *op
     struct why message = {};
 
     if (why->text[0] != '\0')
-        why_set(&message, 0, "a file given by %s was rejected, and would prevent the next start; correct it: %s",
-                option, why->text);
+        why_printf(&message, "a file given by %s was rejected, and would prevent the next start; correct it: %s",
+                   option, why->text);
     node_set_condition(n, refused, message.text);
 }
 
@@ -231,7 +231,7 @@ static void report_exposed_key(const struct options *o, struct node *n)
         return;
     for (size_t i = 0; i < countof(keys) && message.text[0] == '\0'; i++)
         if (keys[i] != NULL && tls_key_is_exposed(keys[i]))
-            why_set(&message, 0, "other users can read or change the key %s; set its mode to 0600 or 0640", keys[i]);
+            why_printf(&message, "other users can read or change the key %s; set its mode to 0600 or 0640", keys[i]);
     if (node_set_condition(n, CONDITION_KEY_FILE_EXPOSED, message.text))
         log_warn("key file exposed: error=\"%s\"", message.text);
 }
@@ -260,7 +260,7 @@ static void reload_secret(struct security_files *f, struct node *n)
 
     if (f->options->secret == NULL)
         return;
-    const int err = load_secret(f, &why);
+    const enum err err = load_secret(f, &why);
     report_reload(n, CONDITION_SECRET_FILE_REFUSED, advice("-secret"), &why);
     if (err != 0) {
         log_error("the old secret stays in use: error=\"%s\"", why.text);
@@ -276,7 +276,7 @@ static void reload_users(struct security_files *f, struct node *n)
 
     if (f->options->users == NULL)
         return;
-    const int err = load_users(f, &why);
+    const enum err err = load_users(f, &why);
     f->users_refusal = why;
     report_users(f, n);
     if (err != 0) {
@@ -296,17 +296,17 @@ static bool holds_back(struct certificate_files *c, struct validity next, struct
     if (c->path == NULL || validity_includes(next, now_s))
         return false;
     if (next.end_s <= now_s) {
-        why_set(message, 0,
-                "the new certificate %s or a certificate in its chain has expired, and the next start would use it; "
-                "replace it",
-                c->path);
+        why_printf(message,
+                   "the new certificate %s or a certificate in its chain has expired, and the next start would use it; "
+                   "replace it",
+                   c->path);
         return true;
     }
     if (!validity_includes(c->dates, now_s))
         return false;
     c->reload_at_s = next.begin_s;
-    why_set(
-        message, 0,
+    why_printf(
+        message,
         "the new certificate %s is not valid before %s, so no file given by %s is reloaded until then; do not restart "
         "this member earlier, or check the clock",
         c->path, tls_info_time(next.begin_s).text, c->options);

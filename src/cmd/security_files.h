@@ -7,6 +7,7 @@
 #define CMD_SECURITY_FILES_H
 
 #include "auth/users.h"
+#include "base/err.h"
 #include "base/options.h"
 #include "cmd/file_watch.h"
 #include "cmd/tls_info.h"
@@ -47,12 +48,12 @@ struct security_files {
 };
 
 /* Reads the users file. Call security_files_clear even after an error. */
-int security_files_init(struct security_files *f, const struct options *o, struct why *why);
+enum err security_files_init(struct security_files *f, const struct options *o, struct why *why);
 void security_files_clear(struct security_files *f);
 /* Reads the secret and the certificates. Call it before each node is opened. A certificate is
  * accepted even if it has expired or is not valid yet, because the member may be needed for a
  * quorum or for a backup. */
-int security_files_load(struct security_files *f, struct why *why);
+enum err security_files_load(struct security_files *f, struct why *why);
 /* For raftd -check: loads every file as a start would, and adds each error to the report `v`.
  * Returns the text that `peer_unsuitable` would have. */
 struct why security_files_check(const struct options *o, struct verify *v);

@@ -40,16 +40,20 @@ static int take_option(const struct subcommand *c, int argc, char **argv, int *i
         print_help(c);
         return EXIT_SUCCESS;
     }
-    if (o == NULL || (o->argument == NULL && name[size] == '='))
-        return why_set(why, SUBCOMMAND_USAGE, "unknown option %s; raftd %s -help lists them", argv[*i], c->name);
+    if (o == NULL || (o->argument == NULL && name[size] == '=')) {
+        why_printf(why, "unknown option %s; raftd %s -help lists them", argv[*i], c->name);
+        return SUBCOMMAND_USAGE;
+    }
+    if (o->argument != NULL && name[size] != '=' && *i + 1 == argc) {
+        why_printf(why, "option %s requires an argument, %s", argv[*i], o->argument);
+        return SUBCOMMAND_USAGE;
+    }
     if (o->argument == NULL)
         *o->flag = true;
     else if (name[size] == '=')
         *o->text_out = name + size + 1;
-    else if (*i + 1 < argc)
-        *o->text_out = argv[++*i];
     else
-        return why_set(why, SUBCOMMAND_USAGE, "option %s requires an argument, %s", argv[*i], o->argument);
+        *o->text_out = argv[++*i];
     return SUBCOMMAND_RUNS;
 }
 
@@ -60,19 +64,22 @@ int subcommand_parse(const struct subcommand *c, int argc, char **argv, const ch
     int status = SUBCOMMAND_RUNS;
 
     for (int i = 1; i < argc && status == SUBCOMMAND_RUNS; i++) {
-        if (argv[i][0] == '-' && argv[i][1] != '\0')
+        if (argv[i][0] == '-' && argv[i][1] != '\0') {
             status = take_option(c, argc, argv, &i, &why);
-        else if (c->operands[count] == NULL)
-            status =
-                why_set(&why, SUBCOMMAND_USAGE, "unexpected argument \"%.300s\": see raftd %s -help", argv[i], c->name);
-        else
+        } else if (c->operands[count] == NULL) {
+            why_printf(&why, "unexpected argument \"%.300s\": see raftd %s -help", argv[i], c->name);
+            status = SUBCOMMAND_USAGE;
+        } else {
             arguments[count++] = argv[i];
+        }
     }
-    if (status == SUBCOMMAND_RUNS && c->operands[count] != NULL)
-        status = why_set(&why, SUBCOMMAND_USAGE,
-                         "%s is missing: see raftd %s -help (to start a server in a directory of that name, "
-                         "write it as a path)",
-                         c->operands[count], c->name);
+    if (status == SUBCOMMAND_RUNS && c->operands[count] != NULL) {
+        status = SUBCOMMAND_USAGE;
+        why_printf(&why,
+                   "%s is missing: see raftd %s -help (to start a server in a directory of that name, "
+                   "write it as a path)",
+                   c->operands[count], c->name);
+    }
     if (status == SUBCOMMAND_USAGE)
         fprintf(stderr, "raftd: %s\n", why.text);
     return status;

@@ -47,6 +47,6 @@ int subcommand_parse(const struct subcommand *c, int argc, char **argv, const ch
 /* Returns ERR_INVALID if the word given as DATADIR looks like a command, and no data directory has
  * that name. *why then has a suggestion. A word looks like a command if it is a command of etcdctl,
  * consul or systemctl, or differs from one of raftd's commands by at most one letter. */
-int subcommand_check_datadir(const char *word, struct why *why);
+enum err subcommand_check_datadir(const char *word, struct why *why);
 
 #endif

@@ -68,7 +68,7 @@ static const char *find_own(const char *word)
     return NULL;
 }
 
-int subcommand_check_datadir(const char *word, struct why *why)
+enum err subcommand_check_datadir(const char *word, struct why *why)
 {
     const char *instead = find_instead(word);
     char identity[PATH_MAX], usage[48];

@@ -37,20 +37,20 @@ static void report_certificate(const struct tls_info *f, const struct options *o
     struct why invalid = {}, ending = {}, other_host = {};
 
     if (now_s < f->dates.begin_s)
-        why_set(&invalid, 0,
-                "clients reject the certificate, which is not valid before %s; check the clock, or replace %s",
-                tls_info_time(f->dates.begin_s).text, o->tls_cert);
+        why_printf(&invalid,
+                   "clients reject the certificate, which is not valid before %s; check the clock, or replace %s",
+                   tls_info_time(f->dates.begin_s).text, o->tls_cert);
     else if (f->dates.end_s <= now_s)
-        why_set(&invalid, 0, "clients reject the certificate, which expired at %s; renew %s and its chain",
-                tls_info_time(f->dates.end_s).text, o->tls_cert);
+        why_printf(&invalid, "clients reject the certificate, which expired at %s; renew %s and its chain",
+                   tls_info_time(f->dates.end_s).text, o->tls_cert);
     else if (ends_soon(f->dates.end_s, now_s))
-        why_set(&ending, 0, "the certificate expires at %s; renew %s and its chain", tls_info_time(f->dates.end_s).text,
-                o->tls_cert);
+        why_printf(&ending, "the certificate expires at %s; renew %s and its chain", tls_info_time(f->dates.end_s).text,
+                   o->tls_cert);
     if (f->is_for_other_host)
-        why_set(&other_host, 0,
-                "the certificate is not valid for %s, so clients that are redirected here reject it; issue a "
-                "certificate for that host, or set %s to a name in %s",
-                o->host, options_client_host_option(o), o->tls_cert);
+        why_printf(&other_host,
+                   "the certificate is not valid for %s, so clients that are redirected here reject it; issue a "
+                   "certificate for that host, or set %s to a name in %s",
+                   o->host, options_client_host_option(o), o->tls_cert);
     if (node_set_condition(n, CONDITION_CERTIFICATE_INVALID, invalid.text))
         log_error("clients refuse the certificate: file=%s begin=%s end=%s", o->tls_cert,
                   tls_info_time(f->dates.begin_s).text, tls_info_time(f->dates.end_s).text);
@@ -66,10 +66,11 @@ static void report_client_ca(const struct tls_ca_validity *a, const char *path, 
     struct why message = {};
 
     if (ends_soon(a->first_end_s, now_s))
-        why_set(&message, 0,
-                "the client CA %s %s at %s, which invalidates the certificates that it signed; renew it, or remove it "
-                "from %s if no client needs it",
-                a->first_name.text, verb_for(a->first_end_s, now_s), tls_info_time(a->first_end_s).text, path);
+        why_printf(
+            &message,
+            "the client CA %s %s at %s, which invalidates the certificates that it signed; renew it, or remove it "
+            "from %s if no client needs it",
+            a->first_name.text, verb_for(a->first_end_s, now_s), tls_info_time(a->first_end_s).text, path);
     if (node_set_condition(n, CONDITION_CLIENT_CA_EXPIRES, message.text))
         log_warn("an authority of clients ends: file=%s name=%s end=%s", path, a->first_name.text,
                  tls_info_time(a->first_end_s).text);
@@ -81,8 +82,8 @@ static void report_member_ca(const struct tls_ca_validity *a, const char *path, 
     struct why message = {};
 
     if (ends_soon(a->last_end_s, now_s))
-        why_set(&message, 0, "the last CA in -tls-ca %s at %s, and joining requires a valid CA; renew %s",
-                verb_for(a->last_end_s, now_s), tls_info_time(a->last_end_s).text, path);
+        why_printf(&message, "the last CA in -tls-ca %s at %s, and joining requires a valid CA; renew %s",
+                   verb_for(a->last_end_s, now_s), tls_info_time(a->last_end_s).text, path);
     if (node_set_condition(n, CONDITION_MEMBER_CA_EXPIRES, message.text))
         log_warn("the last authority of members ends: file=%s end=%s", path, tls_info_time(a->last_end_s).text);
 }
@@ -102,17 +103,18 @@ void tls_info_report_peer(struct validity dates, const char *path, int64_t now_s
     struct why invalid = {}, expiring = {};
 
     if (now_s < dates.begin_s)
-        why_set(&invalid, 0,
-                "the peer certificate or its CA is not valid before %s, so new peer connections fail; check the clock, "
-                "or replace %s",
-                tls_info_time(dates.begin_s).text, path);
+        why_printf(
+            &invalid,
+            "the peer certificate or its CA is not valid before %s, so new peer connections fail; check the clock, "
+            "or replace %s",
+            tls_info_time(dates.begin_s).text, path);
     else if (dates.end_s <= now_s)
-        why_set(&invalid, 0,
-                "the peer certificate or its CA expired at %s, so new peer connections fail; renew %s or the CA",
-                tls_info_time(dates.end_s).text, path);
+        why_printf(&invalid,
+                   "the peer certificate or its CA expired at %s, so new peer connections fail; renew %s or the CA",
+                   tls_info_time(dates.end_s).text, path);
     else if (ends_soon(dates.end_s, now_s))
-        why_set(&expiring, 0, "the peer certificate or its CA expires at %s; renew %s or the CA",
-                tls_info_time(dates.end_s).text, path);
+        why_printf(&expiring, "the peer certificate or its CA expires at %s; renew %s or the CA",
+                   tls_info_time(dates.end_s).text, path);
     if (node_set_condition(n, CONDITION_PEER_CERTIFICATE_INVALID, invalid.text))
         log_error("peer certificate invalid: error=\"%s\"", invalid.text);
     if (node_set_condition(n, CONDITION_PEER_CERTIFICATE_EXPIRES, expiring.text))

@@ -177,7 +177,7 @@ static void become_member(const struct children *all, const struct child *c, con
     error(EXIT_FAILURE, errno, "cannot run %s", program);
 }
 
-static int start(const struct children *all, struct child *c, struct why *why)
+static enum err start(const struct children *all, struct child *c, struct why *why)
 {
     char program[PATH_MAX];
 
@@ -206,10 +206,10 @@ static int start(const struct children *all, struct child *c, struct why *why)
     return 0;
 }
 
-int children_start(struct children *all, unsigned member, struct why *why)
+enum err children_start(struct children *all, unsigned member, struct why *why)
 {
     pthread_mutex_lock(&all->lock);
-    const int err = start(all, &all->list[member], why);
+    const enum err err = start(all, &all->list[member], why);
 
     pthread_mutex_unlock(&all->lock);
     return err;
@@ -289,9 +289,9 @@ static void send_signal(const struct children *all, struct child *c, int number)
         show_log(all, c, 0);
 }
 
-int children_signal(struct children *all, unsigned member, int number, struct why *why)
+enum err children_signal(struct children *all, unsigned member, int number, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     pthread_mutex_lock(&all->lock);
     if (has_process(&all->list[member]))
@@ -302,11 +302,11 @@ int children_signal(struct children *all, unsigned member, int number, struct wh
     return err;
 }
 
-int children_delete(struct children *all, unsigned member, struct why *why)
+enum err children_delete(struct children *all, unsigned member, struct why *why)
 {
     struct child *c = &all->list[member];
     struct why cause = {};
-    int err = 0;
+    enum err err = 0;
 
     pthread_mutex_lock(&all->lock);
     if (has_process(c))

@@ -49,10 +49,10 @@ void children_say(const struct children *all, unsigned member, const char *line)
 enum child_state children_state(struct children *all, unsigned member);
 /* Starts a member's process. The process is killed when the calling thread ends. If the member is
  * not in the cluster yet (CHILD_ABSENT), it joins the cluster. */
-int children_start(struct children *all, unsigned member, struct why *why);
+enum err children_start(struct children *all, unsigned member, struct why *why);
 /* Sends the signal `number` to a member. For SIGKILL and SIGTERM, waits until the process exits. */
-int children_signal(struct children *all, unsigned member, int number, struct why *why);
+enum err children_signal(struct children *all, unsigned member, int number, struct why *why);
 /* Kills a member that the cluster has removed, and deletes its data directory. */
-int children_delete(struct children *all, unsigned member, struct why *why);
+enum err children_delete(struct children *all, unsigned member, struct why *why);
 
 #endif

@@ -31,12 +31,12 @@ static int call_member(const struct children *all, unsigned member, struct http_
     const int status = http_call(&call, view_of_text(body), &response, why);
 
     if (status == HTTP_UNAUTHORIZED) {
-        (void)why_set(why, ERR_INVALID, "authentication is enabled, and raftd dev has no token; use another -dir");
+        why_printf(why, "authentication is enabled, and raftd dev has no token; use another -dir");
     } else if (status > 0) {
         json_t *json = json_loadb((const char *)response.data, response.size, 0, NULL);
         const char *message = json_string_value(json_object_get(json, "message"));
 
-        (void)why_set(why, ERR_INVALID, "%s (status %d)", message != NULL ? message : "unexpected response", status);
+        why_printf(why, "%s (status %d)", message != NULL ? message : "unexpected response", status);
         json_decref(json);
     }
     bytes_clear(&response);
@@ -44,7 +44,7 @@ static int call_member(const struct children *all, unsigned member, struct http_
 }
 
 /* Each write has its own key, so that the user can check which writes have survived. */
-static int write_key(const struct children *all, unsigned member, struct why *why)
+static enum err write_key(const struct children *all, unsigned member, struct why *why)
 {
     struct http_call call = {.method = "PUT"};
     const char *key = call.target + strlen("/db/");
@@ -56,7 +56,7 @@ static int write_key(const struct children *all, unsigned member, struct why *wh
     return why_set(why, 0, "acknowledged the write of %s", key);
 }
 
-static int remove_member(struct children *all, unsigned member, struct why *why)
+static enum err remove_member(struct children *all, unsigned member, struct why *why)
 {
     struct http_call call = {.method = "DELETE"};
     struct why cause = {"no member is running"};
@@ -77,7 +77,7 @@ static int remove_member(struct children *all, unsigned member, struct why *why)
 
 /* ---- the commands ---- */
 
-static int run_on_member(struct children *all, const char *verb, unsigned member, struct why *why)
+static enum err run_on_member(struct children *all, const char *verb, unsigned member, struct why *why)
 {
     const bool exists = children_state(all, member) != CHILD_ABSENT;
 
@@ -104,7 +104,7 @@ static int run_on_member(struct children *all, const char *verb, unsigned member
     return write_key(all, member, why);
 }
 
-static int run_on_link(struct children *all, const char *verb, struct action action, struct why *why)
+static enum err run_on_link(struct children *all, const char *verb, struct action action, struct why *why)
 {
     const bool cuts = strcmp(verb, "cut") == 0;
 
@@ -123,7 +123,7 @@ static bool parse_name(const char *word, unsigned *member)
     return strlen(word) == 1 && *member < DEV_MEMBERS_MAX;
 }
 
-int dev_command_run(struct children *all, const char *line, struct dev_result *result)
+enum err dev_command_run(struct children *all, const char *line, struct dev_result *result)
 {
     char verb[16] = "", first[4] = "", second[4] = "", more;
     const int words = sscanf(line, "%15s %3s %3s %c", verb, first, second, &more);

@@ -17,6 +17,6 @@ struct dev_result {
 
 /* Runs a command. Returns ERR_MALFORMED if the line is not a command, or ERR_INVALID if the command
  * failed. Any thread may call this function. */
-int dev_command_run(struct children *all, const char *line, struct dev_result *result);
+enum err dev_command_run(struct children *all, const char *line, struct dev_result *result);
 
 #endif

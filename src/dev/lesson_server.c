@@ -73,7 +73,7 @@ static int run_command(const struct lesson_server *s, struct mg_connection *c)
     char line[DEV_LINE_MAX] = "", text[sizeof result.why.text + 2] = "";
     const int size = mg_read(c, line, sizeof line);
     const bool is_line = size > 0 && size < DEV_LINE_MAX && strlen(line) == (size_t)size;
-    const int err = is_line ? dev_command_run(s->children, line, &result) : ERR_MALFORMED;
+    const enum err err = is_line ? dev_command_run(s->children, line, &result) : ERR_MALFORMED;
 
     if (err == ERR_MALFORMED)
         return send_text(c, 400, "no such command or member");

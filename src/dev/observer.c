@@ -208,7 +208,7 @@ static void take_packet(struct observer *o, const struct dev_packet *p)
 static bool take_packets(struct observer *o)
 {
     struct dev_packet packet;
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned i = 0; i < DEV_REPORTS_AT_ONCE_MAX && err == 0; i++) {
         err = dev_channel_receive(o->reading_end, &packet, &o->payload);

@@ -18,7 +18,7 @@
 #define HEAD_SIZE     (BBOLT_PAGE_HEAD_SIZE + BBOLT_META_SUMMED + 8u)
 #define KEY_MAX       32768u
 
-bool bbolt_fail(struct bbolt *b, int err, const char *error)
+bool bbolt_fail(struct bbolt *b, enum err err, const char *error)
 {
     if (b->err == 0)
         b->err = why_set(&b->why, err, "%s", error);
@@ -36,7 +36,7 @@ bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *error)
 
 static bool read_into(struct bbolt *b, struct bbolt_extent part, void *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (b->err != 0)
         return false;

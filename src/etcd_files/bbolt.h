@@ -38,7 +38,7 @@ struct bbolt {
     uint64_t pages;      /* pages in use; the file may be longer */
     uint64_t pages_read; /* the number of pages read so far, by all calls */
     struct bbolt_bucket root;
-    int err;        /* ERR_CORRUPT, ERR_FORMAT, ERR_IO, or the argument of bbolt_fail */
+    enum err err;   /* ERR_CORRUPT, ERR_FORMAT, ERR_IO, or the argument of bbolt_fail */
     struct why why; /* the cause of the error, without a full stop */
 };
 
@@ -65,7 +65,7 @@ bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out);
 
 /* These functions set b->err and b->why, and return false. bbolt_corrupt reports ERR_CORRUPT at the
  * file offset `offset`. */
-bool bbolt_fail(struct bbolt *b, int err, const char *error);
+bool bbolt_fail(struct bbolt *b, enum err err, const char *error);
 bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *error);
 
 #endif

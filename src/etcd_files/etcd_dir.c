@@ -30,14 +30,14 @@ enum { V2_METHOD = 2, V2_PATH };
 /* ---- files ---- */
 
 /* Reading the file first also reports an I/O error, which would be a signal in the mapping. */
-static int sum_and_map(int fd, uint64_t *sum, struct view *out)
+static enum err sum_and_map(int fd, uint64_t *sum, struct view *out)
 {
     struct checksum_stream *stream = checksum_stream_new(*sum);
     uint8_t *piece = xmalloc(IMPORT_PIECE_BYTES);
     const void *map = NULL;
     size_t size = 0;
     ssize_t got = 0;
-    int err = 0;
+    enum err err = 0;
 
     while ((got = read(fd, piece, IMPORT_PIECE_BYTES)) > 0) {
         checksum_stream_add(stream, piece, (size_t)got);
@@ -64,7 +64,7 @@ static void unmap(struct view file)
 
 /* etcd uses flock for its database and fcntl for its WAL. It unlocks the database briefly during a
  * defragmentation. */
-static int lock_and_map(int fd, const char *path, uint64_t *sum, struct view *out, struct why *why)
+static enum err lock_and_map(int fd, const char *path, uint64_t *sum, struct view *out, struct why *why)
 {
     struct flock other = {.l_type = F_RDLCK};
     const bool has_writer = fcntl(fd, F_GETLK, &other) == 0 && other.l_type != F_UNLCK;
@@ -76,10 +76,10 @@ static int lock_and_map(int fd, const char *path, uint64_t *sum, struct view *ou
     return file_failed(why, "lock", path);
 }
 
-static int map_path(const struct etcd_dir *d, const char *path, uint64_t *sum, struct view *out, struct why *why)
+static enum err map_path(const struct etcd_dir *d, const char *path, uint64_t *sum, struct view *out, struct why *why)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0)
         return file_failed(why, "open", path);
@@ -103,10 +103,10 @@ static struct path segment_path(const struct etcd_dir *d, size_t i)
     return path_add(path_add(d->wal_path.text, "/").text, d->segment_names[i]->d_name);
 }
 
-static int open_segments(struct etcd_dir *d, struct why *why)
+static enum err open_segments(struct etcd_dir *d, struct why *why)
 {
     const int count = scandir(d->wal_path.text, &d->segment_names, is_segment, alphasort);
-    int err = 0;
+    enum err err = 0;
 
     if (count < 0)
         return errno == ENOENT ? 0 : file_failed(why, "list", d->wal_path.text);
@@ -125,9 +125,9 @@ static void set_paths(struct etcd_dir *d, const char *path, const char *wal_path
     d->wal_path = wal_path != NULL ? path_add(wal_path, "") : path_add(path, "/member/wal");
 }
 
-int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why)
+enum err etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     set_paths(d, path, wal_path);
     d->db_fd = open(d->db_path.text, O_RDONLY | O_CLOEXEC);
@@ -138,9 +138,9 @@ int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, st
     return err != 0 ? err : open_segments(d, why);
 }
 
-int etcd_dir_sync(const struct etcd_dir *d, struct why *why)
+enum err etcd_dir_sync(const struct etcd_dir *d, struct why *why)
 {
-    int err = file_explain(why, file_result(fsync(d->db_fd)), "sync", d->db_path.text);
+    enum err err = file_explain(why, file_result(fsync(d->db_fd)), "sync", d->db_path.text);
 
     for (size_t i = 0; i < d->segment_count && err == 0; i++) {
         const struct path path = segment_path(d, i);
@@ -213,7 +213,7 @@ static bool writes_v2_key(const struct wal_entry *e)
     return view_starts_with(field_bytes(request, V2_PATH), view_of_text("/1"));
 }
 
-static int check_v2_keys(const struct etcd_dir *d, struct view json, struct why *why)
+static enum err check_v2_keys(const struct etcd_dir *d, struct view json, struct why *why)
 {
     static const char key[] = "\"Path\":\"/1/";
     bool has_keys = json.size > 0 && memmem(json.data, json.size, key, sizeof key - 1) != NULL;
@@ -235,11 +235,11 @@ static uint64_t sequence_of(const struct etcd_dir *d, size_t i)
     return strtoull(d->segment_names[i]->d_name, NULL, 16);
 }
 
-static int read_wal(struct etcd_dir *d, struct why *why)
+static enum err read_wal(struct etcd_dir *d, struct why *why)
 {
     for (size_t i = 0; i < d->segment_count; i++) {
         struct why fault = {};
-        int err = 0;
+        enum err err = 0;
 
         if (i > 0 && sequence_of(d, i) != sequence_of(d, i - 1) + 1)
             err = why_set(&fault, ERR_CORRUPT, "the previous segment is missing");
@@ -257,14 +257,14 @@ static int read_wal(struct etcd_dir *d, struct why *why)
 }
 
 /* Leaves *file empty if the WAL contains all that is needed and there is no such file. */
-static int map_snapshot(const struct etcd_dir *d, struct view *file, struct why *why)
+static enum err map_snapshot(const struct etcd_dir *d, struct view *file, struct why *why)
 {
     const struct wal_snapshot *s = &d->wal.snapshot;
     char name[sizeof "/snap/-.snap" + 2 * NAME_DIGITS];
     struct view snapshot;
     struct path path;
     uint64_t unused = 0;
-    int err = 0;
+    enum err err = 0;
 
     snprintf(name, sizeof name, "/snap/%016" PRIx64 "-%016" PRIx64 ".snap", s->term, s->index);
     path = path_add(d->member_path.text, name);
@@ -279,10 +279,10 @@ static int map_snapshot(const struct etcd_dir *d, struct view *file, struct why 
     return 0;
 }
 
-static int read_cluster(struct etcd_dir *d, struct bbolt *db, struct why *why)
+static enum err read_cluster(struct etcd_dir *d, struct bbolt *db, struct why *why)
 {
     struct view file = {NULL, 0}, members = d->wal.snapshot.members;
-    int err = map_snapshot(d, &file, why);
+    enum err err = map_snapshot(d, &file, why);
     const struct view snapshot = field_bytes(file, SNAP_FILE_SNAPSHOT);
     const struct view v2_store = field_bytes(snapshot, SNAPSHOT_V2_STORE);
 
@@ -296,10 +296,10 @@ static int read_cluster(struct etcd_dir *d, struct bbolt *db, struct why *why)
     return err;
 }
 
-int etcd_dir_read(struct etcd_dir *d, struct why *why)
+enum err etcd_dir_read(struct etcd_dir *d, struct why *why)
 {
     struct bbolt db;
-    int err = 0;
+    enum err err = 0;
 
     if (d->db_fd < 0)
         return why_set(why, ERR_NOT_FOUND,
@@ -324,7 +324,7 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
     return 0;
 }
 
-int etcd_dir_check_complete(const struct etcd_dir *d, struct why *why)
+enum err etcd_dir_check_complete(const struct etcd_dir *d, struct why *why)
 {
     if (d->applied >= d->wal.snapshot.index && d->applied <= wal_last_index(&d->wal))
         return 0;
@@ -334,10 +334,10 @@ int etcd_dir_check_complete(const struct etcd_dir *d, struct why *why)
                    d->members.count > 1 ? "take over with the other members, and " MIGRATE : SALVAGE);
 }
 
-int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,
-                          struct why *why)
+enum err etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,
+                               struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     set_paths(d, path, wal_path);
     d->db_fd = -1;

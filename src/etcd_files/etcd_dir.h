@@ -9,6 +9,7 @@
 #ifndef ETCD_FILES_ETCD_DIR_H
 #define ETCD_FILES_ETCD_DIR_H
 
+#include "base/err.h"
 #include "etcd_files/etcd_membership.h"
 #include "etcd_files/wal.h"
 #include "store/disk/file.h"
@@ -33,15 +34,15 @@ struct etcd_dir {
 
 /* Locks and maps the files that exist. `wal_path` may be NULL. Returns ERR_LOCKED if etcd is
  * running. Call etcd_dir_close even after an error. */
-int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
+enum err etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
 /* Reads the WAL and the members. Returns ERR_REFUSED if this etcd has v2 keys. */
-int etcd_dir_read(struct etcd_dir *d, struct why *why);
+enum err etcd_dir_read(struct etcd_dir *d, struct why *why);
 /* Fails unless the WAL continues the database, as an import requires. The database of a follower
  * that was killed while it installed a snapshot is older. Its WAL still has its true position. */
-int etcd_dir_check_complete(const struct etcd_dir *d, struct why *why);
+enum err etcd_dir_check_complete(const struct etcd_dir *d, struct why *why);
 /* Makes the database and the WAL durable as they were read. A killed etcd may have left writes that
  * a power failure would undo. */
-int etcd_dir_sync(const struct etcd_dir *d, struct why *why);
+enum err etcd_dir_sync(const struct etcd_dir *d, struct why *why);
 /* Returns a checksum of the WAL and of the database's applied index. These determine the data, and
  * a defragmentation changes neither. */
 uint64_t etcd_dir_data_checksum(const struct etcd_dir *d);
@@ -53,7 +54,7 @@ bool etcd_dir_is_empty_db(const char *path);
 /* Works like etcd_dir_open and etcd_dir_read together, but while etcd may be running. It takes no
  * locks, and reads `snapshot` in place of the database. d->members is also set after
  * ERR_REFUSED. */
-int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,
-                          struct why *why);
+enum err etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,
+                               struct why *why);
 
 #endif

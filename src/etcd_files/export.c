@@ -241,11 +241,11 @@ static size_t from_export(struct reader *r, void *out, size_t size)
     return size;
 }
 
-int export_open(const struct export_options *options, struct export **out, struct why *why)
+enum err export_open(const struct export_options *options, struct export **out, struct why *why)
 {
     static const char absent_key[] = "\0raftd-revision";
     struct export *e = xcalloc(1, sizeof *e);
-    int err = 0;
+    enum err err = 0;
 
     bytes_init(&e->message, BYTES_NO_LIMIT);
     bytes_init(&e->absent_key, BYTES_NO_LIMIT);

@@ -15,6 +15,7 @@
 
 #include <stdatomic.h>
 
+#include "base/err.h"
 #include "etcd_files/export_auth.h"
 #include "store/disk/dump_file.h"
 #include "wire/reader.h"
@@ -45,7 +46,7 @@ struct export;
 
 /* Reads and verifies the whole backup, and computes the size of the snapshot. Returns the error of
  * the backup, ERR_STOPPED, or an error of file.h for a temporary file. */
-int export_open(const struct export_options *options, struct export **out, struct why *why);
+enum err export_open(const struct export_options *options, struct export **out, struct why *why);
 void export_close(struct export *e); /* `e` may be NULL */
 const struct export_info *export_info(const struct export *e);
 /* Returns the reader of the snapshot's pages, which belongs to the export. The reader's `size` is a

@@ -25,7 +25,7 @@ const char *export_bucket_name(enum export_bucket bucket)
 }
 
 /* Takes the result of an operation on a file. */
-static bool succeeds(struct export_pairs *p, int err)
+static bool succeeds(struct export_pairs *p, enum err err)
 {
     if (err != 0 && p->err == 0)
         p->err = why_set(&p->why, err, "a temporary file in %.200s cannot be used: %s", path_parent(p->scratch).text,
@@ -147,7 +147,7 @@ static size_t size_at(const struct location *location)
     return location->key_size == 0 ? (size_t)location->size : pb_size(bucket_key_value_fields, &sizes);
 }
 
-static int read_at(struct export_pairs *p, const struct location *location, void *out)
+static enum err read_at(struct export_pairs *p, const struct location *location, void *out)
 {
     const bool is_in_dump = location->key_size != 0 && p->dump != NULL;
 
@@ -162,7 +162,7 @@ static bool read_value(struct export_pairs *p, const struct location *location, 
 
     bytes_reset(&p->read);
     uint8_t *bytes = bytes_reserve(&p->read, size);
-    const int err = read_at(p, location, bytes);
+    const enum err err = read_at(p, location, bytes);
 
     if (err != 0) {
         p->err = why_set(&p->why, err, "a value cannot be read again: %s", err_text(err));
@@ -187,7 +187,7 @@ bool export_pairs_next(struct export_pairs *p, enum export_detail detail, struct
 
     if (p->err != 0)
         return false;
-    const int err = sorter_next(p->sorter, &pair);
+    const enum err err = sorter_next(p->sorter, &pair);
     if (err == ERR_NOT_FOUND || !succeeds(p, err))
         return false;
     CHECK(pair.value.size == sizeof location);

@@ -25,7 +25,7 @@ enum export_bucket {
 const char *export_bucket_name(enum export_bucket bucket);
 
 struct export_pairs {
-    int err;
+    enum err err;
     struct why why;
     uint64_t fingerprint; /* the hash of the pairs added so far (see buckets.h) */
 

@@ -80,7 +80,7 @@ static void report(struct import *i, enum import_step step, uint64_t done, uint6
 }
 
 /* Takes the result of a function of the sorter. */
-static bool sorter_works(struct import *i, int err)
+static bool sorter_works(struct import *i, enum err err)
 {
     if (err != 0 && i->file.err == 0)
         i->file.err = why_set(&i->file.why, err, "its keys cannot be sorted in a temporary file in %.200s: %s",
@@ -349,7 +349,7 @@ static bool read_change(struct import *i, const struct stored_change *change, st
 static bool take_older(struct import *i, struct stored_change *change, struct record *record)
 {
     struct sorter_pair pair;
-    const int err = sorter_next_older(i->sorter, &pair);
+    const enum err err = sorter_next_older(i->sorter, &pair);
 
     *change = (struct stored_change){};
     *record = (struct record){};
@@ -415,7 +415,7 @@ static bool take_sorted(struct import *i, struct redo_row *row)
 {
     struct stored_change change;
     struct sorter_pair pair;
-    const int err = sorter_next(i->sorter, &pair);
+    const enum err err = sorter_next(i->sorter, &pair);
 
     if (err == ERR_NOT_FOUND || !sorter_works(i, err))
         return false;
@@ -505,7 +505,7 @@ static void finish_history(struct import *i, struct metadata *m)
 }
 
 /* Refuses a stream that has brought far more than the pages that its meta pages count. */
-static int check_stream_length(const struct dump_file *copy, struct why *why)
+static enum err check_stream_length(const struct dump_file *copy, struct why *why)
 {
     const uint64_t size = dump_file_size(copy);
     struct bbolt file;
@@ -525,9 +525,9 @@ static int check_stream_length(const struct dump_file *copy, struct why *why)
 /* Copies the rest of `stream` to a temporary file without a name. A snapshot's pages are in no
  * particular order, so the import needs random access. `scratch` is the path with which `copy` was
  * set up, and is used only in error messages. */
-static int copy_stream(struct reader *stream, struct dump_file *copy, const char *scratch, struct why *why)
+static enum err copy_stream(struct reader *stream, struct dump_file *copy, const char *scratch, struct why *why)
 {
-    int err = dump_file_create_nameless(copy);
+    enum err err = dump_file_create_nameless(copy);
 
     while (err == 0 && reader_has(stream, 1)) {
         (void)reader_has(stream, IMPORT_COPY_BYTES); /* the last piece is shorter */
@@ -694,7 +694,7 @@ static void end_dump(struct import *i)
 /* Returns false if no row of the history is left. */
 static bool encode_history_row(struct import *i)
 {
-    const int err = i->history != NULL ? import_history_encode_next(i->history, &i->encoder) : ERR_NOT_FOUND;
+    const enum err err = i->history != NULL ? import_history_encode_next(i->history, &i->encoder) : ERR_NOT_FOUND;
 
     if (err == ERR_NOT_FOUND)
         return false;

@@ -23,7 +23,8 @@ struct sorted_change {
 
 struct import_history {
     struct sorter *sorter;
-    int err, saved_errno;
+    int saved_errno;
+    enum err err;
     uint64_t first;        /* the oldest revision that is not excluded */
     uint64_t last_unknown; /* the newest revision that has replaced an unknown record */
     uint64_t compact_revision;
@@ -34,7 +35,7 @@ struct import_history {
     struct record old;
 };
 
-static bool sorter_works(struct import_history *h, int err)
+static bool sorter_works(struct import_history *h, enum err err)
 {
     if (h->err == 0) {
         h->err = err;
@@ -43,17 +44,17 @@ static bool sorter_works(struct import_history *h, int err)
     return h->err == 0;
 }
 
-static int result_of(const struct import_history *h)
+static enum err result_of(const struct import_history *h)
 {
     if (h->err != 0)
         errno = h->saved_errno;
     return h->err;
 }
 
-int import_history_new(const char *scratch, size_t sort_memory, struct import_history **out)
+enum err import_history_new(const char *scratch, size_t sort_memory, struct import_history **out)
 {
     struct sorter *sorter = NULL;
-    const int err = sorter_new(scratch, sort_memory, &sorter);
+    const enum err err = sorter_new(scratch, sort_memory, &sorter);
 
     if (err != 0)
         return err;
@@ -141,7 +142,7 @@ static void advance(struct import_history *h)
 
     h->has_row = false;
     do {
-        const int err = sorter_next(h->sorter, &pair);
+        const enum err err = sorter_next(h->sorter, &pair);
 
         if (err == ERR_NOT_FOUND || !sorter_works(h, err))
             return;
@@ -171,7 +172,7 @@ static void drop_oldest_revision(struct import_history *h, struct history_totals
     import_history_exclude(h, revision);
 }
 
-int import_history_finish(struct import_history *h, struct import_history_bounds bounds, struct metadata *m)
+enum err import_history_finish(struct import_history *h, struct import_history_bounds bounds, struct metadata *m)
 {
     h->compact_revision = bounds.compact_revision;
     h->first = MAX(h->first, bounds.compact_revision);
@@ -192,7 +193,7 @@ int import_history_finish(struct import_history *h, struct import_history_bounds
     return result_of(h);
 }
 
-int import_history_encode_next(struct import_history *h, struct dump_encoder *encoder)
+enum err import_history_encode_next(struct import_history *h, struct dump_encoder *encoder)
 {
     if (!h->has_row)
         return h->err != 0 ? result_of(h) : ERR_NOT_FOUND;

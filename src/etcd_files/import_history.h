@@ -9,6 +9,7 @@
 #ifndef ETCD_FILES_IMPORT_HISTORY_H
 #define ETCD_FILES_IMPORT_HISTORY_H
 
+#include "base/err.h"
 #include "wire/dump.h"
 
 #define IMPORT_HISTORY_CLIENT "etcd"
@@ -28,7 +29,7 @@ struct import_change {
 struct import_history;
 
 /* Creates an empty history. `scratch` and `sort_memory` are passed to sorter_new. */
-int import_history_new(const char *scratch, size_t sort_memory, struct import_history **out);
+enum err import_history_new(const char *scratch, size_t sort_memory, struct import_history **out);
 void import_history_free(struct import_history *h); /* `h` may be NULL */
 
 /* Adds a change. Changes may be added in any order. */
@@ -44,8 +45,8 @@ struct import_history_bounds {
 
 /* Selects the newest revisions that fit within `bounds`, and describes them in *m, the dump's
  * metadata. *m must not describe any history yet. Call this after adding the last change. */
-int import_history_finish(struct import_history *h, struct import_history_bounds bounds, struct metadata *m);
+enum err import_history_finish(struct import_history *h, struct import_history_bounds bounds, struct metadata *m);
 /* Encodes the next change as a history row of the dump. Returns ERR_NOT_FOUND if none is left. */
-int import_history_encode_next(struct import_history *h, struct dump_encoder *encoder);
+enum err import_history_encode_next(struct import_history *h, struct dump_encoder *encoder);
 
 #endif

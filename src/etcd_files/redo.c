@@ -553,10 +553,10 @@ void redo_load(struct redo *r, struct bbolt *file)
     bbolt_walk_named(file, "alarm", load_alarm, r);
 }
 
-int redo_run(struct redo *r, struct why *why)
+enum err redo_run(struct redo *r, struct why *why)
 {
     const struct wal *wal = r->source->wal;
-    const int err = redo_table_finish(r->table);
+    const enum err err = redo_table_finish(r->table);
 
     if (err == ERR_INVALID) /* import.c sorts such keys by a hash */
         return why_set(why, ERR_TOO_LONG,

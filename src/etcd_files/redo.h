@@ -7,6 +7,7 @@
 #ifndef ETCD_FILES_REDO_H
 #define ETCD_FILES_REDO_H
 
+#include "base/err.h"
 #include "etcd_files/import_history.h"
 #include "etcd_files/redo_auth.h"
 #include "etcd_files/redo_table.h"
@@ -51,6 +52,6 @@ void redo_free(struct redo *r); /* `r` may be NULL */
 void redo_load(struct redo *r, struct bbolt *file);
 /* Applies the entries. Returns ERR_FORMAT if the effect of an entry is unknown. The other errors
  * are ERR_CORRUPT, ERR_TOO_LONG and those of file.h. */
-int redo_run(struct redo *r, struct why *why);
+enum err redo_run(struct redo *r, struct why *why);
 
 #endif

@@ -17,7 +17,8 @@ struct redo_table {
     size_t count;
 
     /* Until redo_table_finish: */
-    int fd, err, saved_errno;
+    int fd, saved_errno;
+    enum err err;
     struct bytes unwritten;
     size_t file_size;
     struct redo_name last;
@@ -36,7 +37,7 @@ static int compare_names(const void *first, const void *second)
 
 /* ---- building ---- */
 
-static void note_result(struct redo_table *t, int err)
+static void note_result(struct redo_table *t, enum err err)
 {
     if (t->err == 0) {
         t->err = err;
@@ -101,7 +102,7 @@ void redo_table_append(struct redo_table *t, const struct redo_row *row)
     write_row(t, row);
 }
 
-int redo_table_finish(struct redo_table *t)
+enum err redo_table_finish(struct redo_table *t)
 {
     static const struct redo_row unused;
     void *map = NULL;

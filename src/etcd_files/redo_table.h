@@ -7,6 +7,7 @@
 #define ETCD_FILES_REDO_TABLE_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 /* Identifies either a key or a lease. As in a dump, leases sort after all keys, by their
  * little-endian IDs. */
@@ -36,7 +37,7 @@ struct redo_table;
 struct redo_table *redo_table_new(const char *scratch);
 void redo_table_reserve(struct redo_table *t, struct redo_name name);
 void redo_table_append(struct redo_table *t, const struct redo_row *row);
-int redo_table_finish(struct redo_table *t);
+enum err redo_table_finish(struct redo_table *t);
 void redo_table_free(struct redo_table *t);
 
 struct redo_rows {

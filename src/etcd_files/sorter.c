@@ -74,11 +74,11 @@ static int compare_items(const uint8_t *a, const uint8_t *b)
     return (codec_get_u64(a) < codec_get_u64(b)) - (codec_get_u64(a) > codec_get_u64(b));
 }
 
-int sorter_new(const char *scratch, size_t memory, struct sorter **out)
+enum err sorter_new(const char *scratch, size_t memory, struct sorter **out)
 {
     struct sorter *s = NULL;
     int fd = -1;
-    const int err = file_create_nameless(scratch, &fd);
+    const enum err err = file_create_nameless(scratch, &fd);
 
     if (err != 0)
         return err;
@@ -108,25 +108,25 @@ void sorter_free(struct sorter *s)
 
 /* ---- writing a run ---- */
 
-static int write_piece(struct sorter *s)
+static enum err write_piece(struct sorter *s)
 {
-    const int err = file_write(s->fd, s->written, s->writing.data, s->writing.size);
+    const enum err err = file_write(s->fd, s->written, s->writing.data, s->writing.size);
 
     s->written += s->writing.size;
     bytes_reset(&s->writing);
     return err;
 }
 
-static int write_item(struct sorter *s, const uint8_t *item)
+static enum err write_item(struct sorter *s, const uint8_t *item)
 {
     bytes_append(&s->writing, item, size_of(item));
     return s->writing.size >= SORTER_PIECE_BYTES ? write_piece(s) : 0;
 }
 
-static int end_run(struct sorter *s)
+static enum err end_run(struct sorter *s)
 {
     uint8_t head[RUN_HEAD_SIZE];
-    int err = write_piece(s);
+    enum err err = write_piece(s);
 
     codec_put_u64(head, s->written - s->queue_end - sizeof head);
     if (err == 0)
@@ -142,11 +142,11 @@ static int compare_pointers(const void *a, const void *b)
     return compare_items(*(const uint8_t *const *)a, *(const uint8_t *const *)b);
 }
 
-static int write_held(struct sorter *s)
+static enum err write_held(struct sorter *s)
 {
     const uint8_t **items = (const uint8_t **)xcalloc(s->held_count, sizeof *items);
     const uint8_t *item = s->held.data;
-    int err = 0;
+    enum err err = 0;
 
     for (size_t i = 0; i < s->held_count; i++) {
         items[i] = item;
@@ -161,7 +161,7 @@ static int write_held(struct sorter *s)
     return err == 0 ? end_run(s) : err;
 }
 
-int sorter_add(struct sorter *s, struct sorter_pair pair)
+enum err sorter_add(struct sorter *s, struct sorter_pair pair)
 {
     uint8_t head[ITEM_HEAD_SIZE];
 
@@ -184,10 +184,10 @@ static bool has_item(const struct run *r)
 }
 
 /* ERR_NOT_FOUND: the run has ended. */
-static int fill(const struct sorter *s, struct run *r)
+static enum err fill(const struct sorter *s, struct run *r)
 {
     size_t size = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (has_item(r))
         return 0;
@@ -220,9 +220,9 @@ static unsigned count_greater(const struct sorter *s, const uint8_t *item)
 }
 
 /* Takes the run over: it gets its place in `merged`, where the least item is last, or is freed. */
-static int place(struct sorter *s, struct run *r)
+static enum err place(struct sorter *s, struct run *r)
 {
-    const int err = fill(s, r);
+    const enum err err = fill(s, r);
 
     if (err != 0) {
         free(r);
@@ -237,10 +237,10 @@ static int place(struct sorter *s, struct run *r)
     return 0;
 }
 
-static int merge_first_run(struct sorter *s)
+static enum err merge_first_run(struct sorter *s)
 {
     uint8_t head[RUN_HEAD_SIZE];
-    const int err = file_read(s->fd, s->queue_begin, head, sizeof head);
+    const enum err err = file_read(s->fd, s->queue_begin, head, sizeof head);
     struct run *r = NULL;
 
     if (err != 0)
@@ -254,9 +254,9 @@ static int merge_first_run(struct sorter *s)
     return place(s, r);
 }
 
-static int begin_merge(struct sorter *s)
+static enum err begin_merge(struct sorter *s)
 {
-    int err = 0;
+    enum err err = 0;
 
     s->merge_size = 0;
     s->merge_taken = 0;
@@ -271,7 +271,7 @@ static const uint8_t *least_item(const struct sorter *s)
     return s->merged[s->merged_count - 1]->rest.data;
 }
 
-static int drop_least_item(struct sorter *s)
+static enum err drop_least_item(struct sorter *s)
 {
     struct run *r = s->merged[--s->merged_count];
     const size_t size = size_of(r->rest.data);
@@ -281,9 +281,9 @@ static int drop_least_item(struct sorter *s)
     return place(s, r);
 }
 
-static int take_least_item(struct sorter *s, struct sorter_pair *out)
+static enum err take_least_item(struct sorter *s, struct sorter_pair *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     bytes_reset(&s->taken);
     bytes_append(&s->taken, least_item(s), size_of(least_item(s)));
@@ -298,9 +298,9 @@ static bool has_older_item(const struct sorter *s)
     return s->merged_count > 0 && s->taken.size > 0 && have_one_key(least_item(s), s->taken.data);
 }
 
-static int write_merge(struct sorter *s)
+static enum err write_merge(struct sorter *s)
 {
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && s->merged_count > 0) {
         err = write_item(s, least_item(s));
@@ -319,9 +319,9 @@ static void abandon_merge(struct sorter *s)
     s->queue_runs += s->merge_runs;
 }
 
-int sorter_rewind(struct sorter *s)
+enum err sorter_rewind(struct sorter *s)
 {
-    int err = s->held_count > 0 ? write_held(s) : 0;
+    enum err err = s->held_count > 0 ? write_held(s) : 0;
 
     bytes_clear(&s->held);
     bytes_reset(&s->taken);
@@ -336,10 +336,10 @@ int sorter_rewind(struct sorter *s)
     return err;
 }
 
-int sorter_next(struct sorter *s, struct sorter_pair *out)
+enum err sorter_next(struct sorter *s, struct sorter_pair *out)
 {
     while (has_older_item(s)) {
-        const int err = drop_least_item(s);
+        const enum err err = drop_least_item(s);
 
         if (err != 0)
             return err;
@@ -347,7 +347,7 @@ int sorter_next(struct sorter *s, struct sorter_pair *out)
     return s->merged_count > 0 ? take_least_item(s, out) : ERR_NOT_FOUND;
 }
 
-int sorter_next_older(struct sorter *s, struct sorter_pair *out)
+enum err sorter_next_older(struct sorter *s, struct sorter_pair *out)
 {
     return has_older_item(s) ? take_least_item(s, out) : ERR_NOT_FOUND;
 }

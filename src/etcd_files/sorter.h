@@ -6,6 +6,7 @@
 #define ETCD_FILES_SORTER_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 struct sorter_pair {
     struct view key, value;
@@ -15,18 +16,18 @@ struct sorter;
 
 /* Creates a sorter. `scratch` is the path prefix for its temporary file. The sorter holds about
  * `memory` bytes of pairs, and needs one more megabyte for merging. */
-int sorter_new(const char *scratch, size_t memory, struct sorter **out);
+enum err sorter_new(const char *scratch, size_t memory, struct sorter **out);
 void sorter_free(struct sorter *s); /* `s` may be NULL */
 
-int sorter_add(struct sorter *s, struct sorter_pair pair);
+enum err sorter_add(struct sorter *s, struct sorter_pair pair);
 /* Starts or restarts the reading at the first pair. Call it only after the last sorter_add. */
-int sorter_rewind(struct sorter *s);
+enum err sorter_rewind(struct sorter *s);
 /* Reads the last added pair of the next key, in the order of view_compare. The pair is valid until
  * the next call. Returns ERR_NOT_FOUND at the end. */
-int sorter_next(struct sorter *s, struct sorter_pair *out);
+enum err sorter_next(struct sorter *s, struct sorter_pair *out);
 /* Reads the pair with the same key that was added before the pair that was just read. Returns
  * ERR_NOT_FOUND if there is none. */
-int sorter_next_older(struct sorter *s, struct sorter_pair *out);
+enum err sorter_next_older(struct sorter *s, struct sorter_pair *out);
 unsigned sorter_percent_taken(const struct sorter *s);
 
 #endif

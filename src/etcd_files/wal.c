@@ -237,19 +237,19 @@ static bool was_flushed(const struct wal *w, struct view segment, size_t from)
     return commits > 1;
 }
 
-static int invalid_record(size_t offset, struct why *why)
+static enum err invalid_record(size_t offset, struct why *why)
 {
     return why_set(why, ERR_CORRUPT, "the record at byte %zu has a wrong checksum, length or type", offset);
 }
 
-int wal_read_segment(struct wal *w, struct view segment, struct why *why)
+enum err wal_read_segment(struct wal *w, struct view segment, struct why *why)
 {
     const size_t end = read_frames(w, segment);
 
     return end > 0 && is_zero(segment, end, segment.size) ? 0 : invalid_record(end, why);
 }
 
-int wal_read_last_segment(struct wal *w, struct view segment, struct why *why)
+enum err wal_read_last_segment(struct wal *w, struct view segment, struct why *why)
 {
     const size_t end = read_frames(w, segment);
 

@@ -48,8 +48,8 @@ struct wal {
 /* These functions add the records of one segment to *w. Call them for the segments in order.
  * wal_read_last_segment tolerates and ignores a torn (incomplete) write at the end of its segment.
  * The only error is ERR_CORRUPT. */
-int wal_read_segment(struct wal *w, struct view segment, struct why *why);
-int wal_read_last_segment(struct wal *w, struct view segment, struct why *why);
+enum err wal_read_segment(struct wal *w, struct view segment, struct why *why);
+enum err wal_read_last_segment(struct wal *w, struct view segment, struct why *why);
 void wal_clear(struct wal *w);
 
 uint64_t wal_last_index(const struct wal *w);

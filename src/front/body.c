@@ -27,7 +27,7 @@ static void ask_for_body(struct http_request *r)
 }
 
 /* Reads what the event loop relays. */
-static int read_relayed(struct http_request *r, void *out, size_t size, size_t *got)
+static enum err read_relayed(struct http_request *r, void *out, size_t size, size_t *got)
 {
     *got = worker_read(r, out, size);
     if (*got > 0)
@@ -40,7 +40,7 @@ static int read_relayed(struct http_request *r, void *out, size_t size, size_t *
     return 0;
 }
 
-static int receive_rest(struct http_request *r, uint64_t limit)
+static enum err receive_rest(struct http_request *r, uint64_t limit)
 {
     struct bytes *body = &r->thread->body;
 
@@ -51,7 +51,7 @@ static int receive_rest(struct http_request *r, uint64_t limit)
         /* One byte more than is missing, since a read of none could not find the end. */
         size_t size = r->head.fields.is_chunked ? BODY_PIECE_BYTES : r->head.fields.content_length - body->size + 1;
         size_t got = 0;
-        int err = read_relayed(r, bytes_reserve(body, size), size, &got);
+        enum err err = read_relayed(r, bytes_reserve(body, size), size, &got);
 
         if (err != 0)
             return err;
@@ -63,7 +63,7 @@ static int receive_rest(struct http_request *r, uint64_t limit)
     return 0;
 }
 
-int http_body_receive(struct http_request *r, uint64_t limit)
+enum err http_body_receive(struct http_request *r, uint64_t limit)
 {
     if (http_body_exceeds(r, limit))
         return ERR_TOO_LONG;
@@ -75,7 +75,7 @@ int http_body_receive(struct http_request *r, uint64_t limit)
     return ERR_CLOSED;
 }
 
-int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got)
+enum err http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got)
 {
     const struct view gathered = r->body.received;
 

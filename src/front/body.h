@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
 #include "front/request.h"
 
 /* Returns whether more of the body has yet to arrive. */
@@ -26,13 +27,13 @@ bool http_body_exceeds(const struct http_request *r, uint64_t limit);
 /* Receives the whole body into r->body.received. Returns ERR_TOO_LONG if it is longer than `limit`
  * bytes, or ERR_CLOSED if it is malformed, incomplete or late. r->shared.body_end then gives the
  * reason. */
-int http_body_receive(struct http_request *r, uint64_t limit);
+enum err http_body_receive(struct http_request *r, uint64_t limit);
 
 /* Reads up to `size` bytes of a body that is too large to keep in memory. `offset` must be the
  * number of bytes read so far. Sets *got to the number of bytes read, which is 0 at the end of the
  * body. Returns ERR_CLOSED if the body is malformed, incomplete or late. Only a worker may call
  * this function. */
-int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
+enum err http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
 
 /* These functions receive the pending body of a deferred request without blocking. First call
  * http_body_request. Then call http_body_gather from the request's `advance` callback (struct

@@ -28,7 +28,7 @@ const struct http_limits http_limits_default = {
 
 /* ---- start ---- */
 
-int http_clients_max(unsigned workers, unsigned *out, struct why *why)
+enum err http_clients_max(unsigned workers, unsigned *out, struct why *why)
 {
     unsigned others = HTTP_OTHER_FILES + HTTP_WORKER_FILES * workers;
     struct rlimit limit;
@@ -63,11 +63,11 @@ struct http *http_new(const struct http_options *o)
     return h;
 }
 
-int http_listen(struct http *h, const char *bind, const struct listener *listener, struct why *why)
+enum err http_listen(struct http *h, const char *bind, const struct listener *listener, struct why *why)
 {
     const unsigned port = listener->port;
     int fd = -1;
-    int err = socket_listen(bind, listener->port, &fd, why);
+    enum err err = socket_listen(bind, listener->port, &fd, why);
 
     CHECK(h->listener_count < HTTP_LISTENERS_MAX);
     if (err == ERR_IN_USE)
@@ -87,10 +87,10 @@ int http_listen(struct http *h, const char *bind, const struct listener *listene
     return 0;
 }
 
-int http_start(struct http *h, struct why *why)
+enum err http_start(struct http *h, struct why *why)
 {
     sigset_t before;
-    int err = http_clients_max(h->worker_count, &h->clients_max, why);
+    enum err err = http_clients_max(h->worker_count, &h->clients_max, why);
 
     if (err != 0)
         return err;
@@ -113,9 +113,9 @@ void http_set_tls(struct http *h, struct tls_context *c)
     pthread_mutex_unlock(&h->tls_lock);
 }
 
-int http_reload_revocations(struct http *h, struct why *why)
+enum err http_reload_revocations(struct http *h, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (h->tls != NULL)
         err = tls_context_reload_revocations(h->tls, why);

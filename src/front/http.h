@@ -142,15 +142,15 @@ struct http {
 
 /* Sets *out to the number of connections that the descriptor limit allows. Returns ERR_NO_RESOURCES
  * if that is too few. */
-int http_clients_max(unsigned workers, unsigned *out, struct why *why);
+enum err http_clients_max(unsigned workers, unsigned *out, struct why *why);
 
 struct http *http_new(const struct http_options *o);
 /* Opens a port on the address `bind`, or on all addresses for "". On failure, sets *why and returns
  * ERR_IN_USE or another error. */
-int http_listen(struct http *h, const char *bind, const struct listener *listener, struct why *why);
+enum err http_listen(struct http *h, const char *bind, const struct listener *listener, struct why *why);
 /* Starts the threads, which block all signals except synchronous ones such as SIGSEGV. Returns
  * ERR_NO_RESOURCES on failure. */
-int http_start(struct http *h, struct why *why);
+enum err http_start(struct http *h, struct why *why);
 
 /* Replaces the server's TLS context with `c`, and takes ownership of `c`. New connections use the
  * new context. An existing connection is closed if `c` does not trust the CA of its client
@@ -158,7 +158,7 @@ int http_start(struct http *h, struct why *why);
 void http_set_tls(struct http *h, struct tls_context *c);
 /* Reloads the revocation lists (tls_context_reload_revocations), and disconnects the clients whose
  * certificates are revoked. Only the thread that calls http_set_tls may call this function. */
-int http_reload_revocations(struct http *h, struct why *why);
+enum err http_reload_revocations(struct http *h, struct why *why);
 /* Returns when the server's certificate expires, in seconds since 1970, or 0 if there is none. Any
  * thread may call this function. */
 int64_t http_tls_expiry(struct http *h);

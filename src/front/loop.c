@@ -285,7 +285,7 @@ static bool open_descriptors(struct loop *l)
     return acceptors_start(l->acceptors);
 }
 
-int loop_start(struct loop *l, struct why *why)
+enum err loop_start(struct loop *l, struct why *why)
 {
     if (!open_descriptors(l) || thread_start(&l->thread, "http-loop", 0, run, l) != 0)
         return why_set(why, ERR_NO_RESOURCES, "no thread or no descriptor for the event loop: see ulimit -u and -n");

@@ -87,7 +87,7 @@ struct loop *loop_new(struct http *h, struct notifier *notifier);
 /* Registers a module's callbacks. Call it only before loop_start. */
 void loop_add_part(struct loop *l, const struct loop_part *hooks, void *state);
 /* Starts the event loop's thread. Returns ERR_NO_RESOURCES on failure. */
-int loop_start(struct loop *l, struct why *why);
+enum err loop_start(struct loop *l, struct why *why);
 void loop_stop(struct loop *l); /* closes all connections, and joins the thread */
 void loop_free(struct loop *l);
 

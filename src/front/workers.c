@@ -247,7 +247,7 @@ static struct mg_context *start_civetweb(struct workers *all)
     return mg_start(&callbacks, all, options);
 }
 
-int workers_start(struct http *h, struct workers **out, struct why *why)
+enum err workers_start(struct http *h, struct workers **out, struct why *why)
 {
     struct workers *all = xcalloc(1, sizeof *all + h->worker_count * sizeof all->slots[0]);
     struct mg_server_port port = {};
@@ -258,7 +258,8 @@ int workers_start(struct http *h, struct workers **out, struct why *why)
     choose_secret(all);
     all->civetweb = start_civetweb(all);
     if (all->civetweb == NULL || mg_get_server_ports(all->civetweb, 1, &port) != 1) {
-        int err = why_set(why, ERR_NO_RESOURCES, "cannot start the HTTP server's threads: %s", all->complaint.text);
+        enum err err =
+            why_set(why, ERR_NO_RESOURCES, "cannot start the HTTP server's threads: %s", all->complaint.text);
 
         workers_stop(all);
         return err;

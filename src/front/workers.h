@@ -20,7 +20,7 @@
 #include "front/request.h"
 
 /* Starts the workers. Returns ERR_NO_RESOURCES on failure. */
-int workers_start(struct http *h, struct workers **out, struct why *why);
+enum err workers_start(struct http *h, struct workers **out, struct why *why);
 /* Waits for the running handlers, and stops the workers. `all` may be NULL. */
 void workers_stop(struct workers *all);
 

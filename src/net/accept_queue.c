@@ -117,10 +117,10 @@ static int drop_expired(struct accept_queue *q)
 }
 
 /* Returns 0 even if the connection has ended meanwhile. */
-static int accept_one(struct accept_queue *q, int listener)
+static enum err accept_one(struct accept_queue *q, int listener)
 {
     int fd = -1;
-    int err = socket_accept(listener, &fd);
+    enum err err = socket_accept(listener, &fd);
 
     if (err == ERR_TIMEOUT)
         return 0;
@@ -148,7 +148,7 @@ static int accept_one(struct accept_queue *q, int listener)
 
 /* Reads a challenge and answers it with a nonce. Nothing else is read or written here, so there is
  * no need to wait: the response fits. */
-static int exchange_nonces(struct pending_connection *c)
+static enum err exchange_nonces(struct pending_connection *c)
 {
     uint8_t frame[FRAME_HEADER_SIZE + NONCE_SIZE] = {};
     struct view nonce = view_of(frame + FRAME_HEADER_SIZE, NONCE_SIZE);
@@ -312,7 +312,7 @@ static bool take_if_complete(struct accept_queue *q, int fd, struct pending_conn
     return false;
 }
 
-int accept_queue_next(struct accept_queue *q, struct pending_connection *out)
+enum err accept_queue_next(struct accept_queue *q, struct pending_connection *out)
 {
     for (;;) {
         const int timeout_ms = drop_expired(q);
@@ -321,7 +321,7 @@ int accept_queue_next(struct accept_queue *q, struct pending_connection *out)
         if (epoll_wait(q->epoll, &e, 1, timeout_ms) != 1)
             continue;
         if (is_listener(q, e.data.fd)) {
-            const int err = accept_one(q, e.data.fd);
+            const enum err err = accept_one(q, e.data.fd);
 
             if (err != 0)
                 return err;

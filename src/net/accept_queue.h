@@ -13,6 +13,7 @@
 #ifndef NET_ACCEPT_QUEUE_H
 #define NET_ACCEPT_QUEUE_H
 
+#include "base/err.h"
 #include "net/secret.h"
 #include "net/tls.h"
 
@@ -48,7 +49,7 @@ struct pending_connection {
  *   caller should retry after a short wait.
  * - ERR_PERMISSION: a connection failed peer TLS and was closed. Only `from` and `rejection` are
  *   valid. */
-int accept_queue_next(struct accept_queue *q, struct pending_connection *out);
+enum err accept_queue_next(struct accept_queue *q, struct pending_connection *out);
 void accept_queue_close_connection(const struct pending_connection *c);
 
 #endif

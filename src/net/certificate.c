@@ -100,7 +100,8 @@ const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE
     const X509_NAME *subject = X509_get_subject_name(x);
     const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
     unsigned char *utf8 = NULL;
-    int size, err;
+    int size;
+    enum err err;
 
     if (at < 0)
         return NULL;

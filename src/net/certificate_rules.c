@@ -66,7 +66,7 @@ static bool read_lists(FILE *file, STACK_OF(X509_CRL) * lists)
     return list != NULL && sk_X509_CRL_push(lists, list) > 0;
 }
 
-static int load_lists(const char *path, STACK_OF(X509_CRL) * lists, struct why *why)
+static enum err load_lists(const char *path, STACK_OF(X509_CRL) * lists, struct why *why)
 {
     FILE *file = fopen(path, "re");
 
@@ -121,7 +121,7 @@ static bool is_allowed(X509 *x, const char *list, bool (*matches)(X509 *, const 
 
 /* ---- the interface ---- */
 
-int certificate_rules_attach(SSL_CTX *ssl, const struct certificate_rules *rules, struct why *why)
+enum err certificate_rules_attach(SSL_CTX *ssl, const struct certificate_rules *rules, struct why *why)
 {
     struct loaded_rules *r = xmalloc(sizeof *r);
 
@@ -130,7 +130,7 @@ int certificate_rules_attach(SSL_CTX *ssl, const struct certificate_rules *rules
     return certificate_rules_reload(ssl, why);
 }
 
-int certificate_rules_reload(const SSL_CTX *ssl, struct why *why)
+enum err certificate_rules_reload(const SSL_CTX *ssl, struct why *why)
 {
     struct loaded_rules *r = SSL_CTX_get_ex_data(ssl, slot_of_rules());
 

@@ -10,9 +10,9 @@
 
 /* Reads the revocation list, and stores it in `ssl` with the other rules, whose strings must
  * outlive `ssl`. Returns ERR_INVALID if the list cannot be read. */
-int certificate_rules_attach(SSL_CTX *ssl, const struct certificate_rules *rules, struct why *why);
+enum err certificate_rules_attach(SSL_CTX *ssl, const struct certificate_rules *rules, struct why *why);
 /* Reads the list again, while other threads use `ssl`. After an error, the old list stays. */
-int certificate_rules_reload(const SSL_CTX *ssl, struct why *why);
+enum err certificate_rules_reload(const SSL_CTX *ssl, struct why *why);
 /* Checks a certificate, and the intermediate certificates that came with it, which may be NULL.
  * Returns X509_V_OK, X509_V_ERR_CERT_REVOKED, or X509_V_ERR_APPLICATION_VERIFICATION if the name or
  * host is not allowed. */

@@ -42,7 +42,7 @@ bool dev_channel_pass_on(int channel, unsigned member)
     return set_number(CHANNEL_VARIABLE, (unsigned)channel) && set_number(MEMBER_VARIABLE, member);
 }
 
-int dev_channel_send(int channel, struct dev_packet packet, struct view payload)
+enum err dev_channel_send(int channel, struct dev_packet packet, struct view payload)
 {
     struct iovec parts[] = {{&packet, sizeof packet}, {(void *)(uintptr_t)payload.data, payload.size}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
@@ -62,7 +62,7 @@ int dev_channel_send(int channel, struct dev_packet packet, struct view payload)
 }
 
 /* The kernel passes fewer descriptors if this process has reached its limit. */
-static int take_fds(struct cmsghdr *header, int fds[2])
+static enum err take_fds(struct cmsghdr *header, int fds[2])
 {
     if (header == NULL)
         return ERR_NOT_FOUND;
@@ -73,7 +73,7 @@ static int take_fds(struct cmsghdr *header, int fds[2])
     return ERR_NOT_FOUND;
 }
 
-int dev_channel_receive(int channel, struct dev_packet *packet, struct bytes *payload)
+enum err dev_channel_receive(int channel, struct dev_packet *packet, struct bytes *payload)
 {
     bytes_reset(payload);
     struct iovec parts[] = {{packet, sizeof *packet}, {bytes_reserve(payload, payload->limit), payload->limit}};
@@ -125,7 +125,7 @@ void dev_channel_report(struct view block)
     (void)dev_channel_send(own_channel, (struct dev_packet){.type = DEV_PACKET_BLOCK, .member = own_member}, block);
 }
 
-int dev_channel_divert(int *fd, uint16_t port)
+enum err dev_channel_divert(int *fd, uint16_t port)
 {
     int pair[2];
 
@@ -133,7 +133,7 @@ int dev_channel_divert(int *fd, uint16_t port)
         return ERR_NO_RESOURCES;
     const struct dev_packet packet = {
         .type = DEV_PACKET_CONNECTION, .member = own_member, .port = port, .fds = {pair[1], *fd}};
-    const int err = dev_channel_send(own_channel, packet, view_of(NULL, 0));
+    const enum err err = dev_channel_send(own_channel, packet, view_of(NULL, 0));
 
     close(pair[1]);
     close(*fd);

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 enum dev_packet_type {
     /* The payload records the Raft core's state or input (wire/recording.h). */
@@ -31,10 +32,10 @@ struct dev_packet {
  * process, between fork and exec. On failure, returns false and sets errno. */
 bool dev_channel_pass_on(int channel, unsigned member);
 /* Sends a packet, blocking while the channel is full. Returns ERR_CLOSED on failure. */
-int dev_channel_send(int channel, struct dev_packet packet, struct view payload);
+enum err dev_channel_send(int channel, struct dev_packet packet, struct view payload);
 /* Receives a packet without blocking, and replaces *payload with up to payload->limit bytes.
  * Returns ERR_NOT_FOUND if there is no valid packet, or ERR_CLOSED if the channel was shut down. */
-int dev_channel_receive(int channel, struct dev_packet *packet, struct bytes *payload);
+enum err dev_channel_receive(int channel, struct dev_packet *packet, struct bytes *payload);
 
 /* ---- in a member ---- */
 
@@ -45,6 +46,6 @@ void dev_channel_report(struct view block);
 /* Routes a new peer connection through raftd dev, which can then delay or cut it. Passes *fd to
  * raftd dev, and replaces *fd with a socket to raftd dev, which copies the data between the two.
  * Returns ERR_NO_RESOURCES or ERR_CLOSED on failure. */
-int dev_channel_divert(int *fd, uint16_t port);
+enum err dev_channel_divert(int *fd, uint16_t port);
 
 #endif

@@ -55,7 +55,7 @@ static struct tls *start_tls(int fd, const char *host)
 /* ---- one request and its response ---- */
 
 /* `mac`: "" for none. */
-static int send_request(struct transfer *c, const char *mac)
+static enum err send_request(struct transfer *c, const char *mac)
 {
     char address[ADDRESS_MAX];
 
@@ -74,9 +74,10 @@ static int send_request(struct transfer *c, const char *mac)
     return tls_write_all(c->tls, c->fd, &(struct iovec){c->raw.data, c->raw.size}, 1, c->wait);
 }
 
-static int read_response(struct transfer *c)
+static enum err read_response(struct transfer *c)
 {
-    int err = 0, parsed = HTTP_INCOMPLETE;
+    int parsed = HTTP_INCOMPLETE;
+    enum err err = 0;
 
     bytes_reset(&c->raw);
     while (err == 0 && parsed == HTTP_INCOMPLETE) {
@@ -92,9 +93,9 @@ static int read_response(struct transfer *c)
     return parsed == HTTP_INCOMPLETE ? err : parsed;
 }
 
-static int exchange(struct transfer *c, const char *mac)
+static enum err exchange(struct transfer *c, const char *mac)
 {
-    int err = socket_connect(&c->asked->to, c->wait, &c->fd);
+    enum err err = socket_connect(&c->asked->to, c->wait, &c->fd);
 
     if (err != 0)
         return err;
@@ -119,12 +120,12 @@ static int exchange(struct transfer *c, const char *mac)
 }
 
 /* Sends the request, and if a MAC is demanded once more with one. */
-static int exchange_authenticated(struct transfer *c)
+static enum err exchange_authenticated(struct transfer *c)
 {
     const struct authenticated_request signed_part = {view_of_text(c->asked->method), view_of_text(c->asked->target),
                                                       c->request};
     char mac[REQUEST_MAC_MAX];
-    int err = exchange(c, "");
+    enum err err = exchange(c, "");
 
     if (err != 0)
         return err;
@@ -138,7 +139,7 @@ static int exchange_authenticated(struct transfer *c)
 /* ---- redirections ---- */
 
 /* Follows a Location from *p: "http://HOST:PORT/path", with https, too, or "/path". */
-static int follow(struct view location, struct http_call *p)
+static enum err follow(struct view location, struct http_call *p)
 {
     const bool tls = text_skip(&location, "https://");
     struct http_call next = *p;
@@ -174,7 +175,7 @@ static bool redirects(const struct transfer *c)
 static int exchange_redirected(struct transfer *c)
 {
     for (unsigned hops = 0; hops <= HTTP_REDIRECTS_MAX; hops++) {
-        const int err = exchange_authenticated(c);
+        const enum err err = exchange_authenticated(c);
 
         if (err != 0)
             return err;
@@ -189,7 +190,7 @@ static int exchange_redirected(struct transfer *c)
     return ERR_UNREACHABLE;
 }
 
-static void explain(const struct transfer *c, int err, struct why *why)
+static void explain(const struct transfer *c, enum err err, struct why *why)
 {
     const struct http_call *asked = c->asked;
     const char *reason = c->fault != NULL ? c->fault : err_text(err);
@@ -198,8 +199,8 @@ static void explain(const struct transfer *c, int err, struct why *why)
 
     if (err == ERR_REFUSED && !c->uses_peer_tls)
         remedy = advice("; its certificate must be valid for this host, and trusted by -tls-ca");
-    why_set(why, 0, "%s %s://%s%.100s: %s%s", asked->method, asked->to.tls || c->uses_peer_tls ? "https" : "http",
-            address_format(&asked->to, address, sizeof address), asked->target, reason, remedy);
+    why_printf(why, "%s %s://%s%.100s: %s%s", asked->method, asked->to.tls || c->uses_peer_tls ? "https" : "http",
+               address_format(&asked->to, address, sizeof address), asked->target, reason, remedy);
 }
 
 static int perform(struct transfer *c, struct why *why)

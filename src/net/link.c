@@ -120,14 +120,14 @@ static struct socket_wait allow_for(struct socket_wait w, size_t size)
     return w;
 }
 
-int link_close_on_error(struct link *l, int err)
+enum err link_close_on_error(struct link *l, enum err err)
 {
     if (err != 0)
         link_close(l);
     return err;
 }
 
-int link_io_error(const struct link *l, int err)
+enum err link_io_error(const struct link *l, enum err err)
 {
     if (l->tls == NULL)
         return err;
@@ -177,10 +177,10 @@ static bool tls_has_bytes(const struct link *l)
 }
 
 /* Reads what has arrived, at least one byte. `size`: that of the frame at l->begin. */
-static int fill(struct link *l, size_t size, struct socket_wait w)
+static enum err fill(struct link *l, size_t size, struct socket_wait w)
 {
     size_t got = 0;
-    int err = 0;
+    enum err err = 0;
 
     reserve(l, size);
     if (l->drained)
@@ -209,9 +209,9 @@ static void end_period(struct link *l)
 }
 
 /* As fill, but it may return without a byte at the end of a period. */
-static int fill_and_report(struct link *l, size_t size, struct socket_wait w)
+static enum err fill_and_report(struct link *l, size_t size, struct socket_wait w)
 {
-    int err;
+    enum err err;
 
     if (l->progress.report == NULL || w.until_ms <= l->progress_at)
         return fill(l, size, w);
@@ -224,7 +224,7 @@ static int fill_and_report(struct link *l, size_t size, struct socket_wait w)
 
 /* Waits for the first byte of a frame without reading it, which would wait for a whole TLS
  * record. */
-static int await_first_byte(struct link *l, int timeout_ms)
+static enum err await_first_byte(struct link *l, int timeout_ms)
 {
     if (l->begin < l->end || tls_has_bytes(l))
         return 0;
@@ -245,7 +245,7 @@ static bool is_intact(struct link *l, const struct frame_header *h)
     return frame_verify(header, view_of(payload, h->size)) == 0;
 }
 
-int link_take_frame(struct link *l, const struct frame_header *h, struct view *payload)
+enum err link_take_frame(struct link *l, const struct frame_header *h, struct view *payload)
 {
     const size_t size = header_size(l, h->type);
 
@@ -256,9 +256,9 @@ int link_take_frame(struct link *l, const struct frame_header *h, struct view *p
     return 0;
 }
 
-int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h)
+enum err link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h)
 {
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && l->end - l->begin < FRAME_HEADER_SIZE)
         err = fill_and_report(l, FRAME_HEADER_SIZE, w);
@@ -269,10 +269,10 @@ int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struc
     return err;
 }
 
-int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload)
+enum err link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload)
 {
     struct frame_header h = {};
-    int err = link_is_usable(l) ? 0 : ERR_CLOSED;
+    enum err err = link_is_usable(l) ? 0 : ERR_CLOSED;
 
     if (err == 0)
         err = await_first_byte(l, timeout_ms);
@@ -301,12 +301,12 @@ static bool may_refuse(enum frame_type type, const struct refusal *r, enum frame
     return expected != FRAME_CHALLENGE;
 }
 
-int link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
-                       struct refusal *refusal)
+enum err link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
+                            struct refusal *refusal)
 {
     struct frame_header h = {};
     struct refusal found;
-    int err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
+    enum err err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
 
     if (err == 0)
         err = link_take_frame(l, &h, payload);
@@ -349,12 +349,12 @@ static void begin_frame(struct link *l, enum frame_type type, const struct iovec
     l->rest_count = count + 1;
 }
 
-static int send_rest(struct link *l, struct socket_wait w)
+static enum err send_rest(struct link *l, struct socket_wait w)
 {
     return link_io_error(l, tls_write_all(l->tls, l->fd, l->rest, l->rest_count, allow_for(w, l->size)));
 }
 
-int link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w)
+enum err link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w)
 {
     begin_frame(l, type, &payload, 1);
     return send_rest(l, w);
@@ -362,11 +362,11 @@ int link_send_frame(struct link *l, enum frame_type type, struct iovec payload, 
 
 /* Checks, without waiting, whether the other end has sent a refusal. After its welcome it may send
  * nothing else. */
-static int look_for_refusal(struct link *l, struct refusal *refusal)
+static enum err look_for_refusal(struct link *l, struct refusal *refusal)
 {
     const struct socket_wait long_past = {.until_ms = 0, .wake = l->wake};
     struct view payload;
-    int err;
+    enum err err;
 
     if (!link_is_usable(l))
         return ERR_CLOSED;
@@ -376,21 +376,21 @@ static int look_for_refusal(struct link *l, struct refusal *refusal)
 }
 
 /* Turns ERR_CLOSED into ERR_REFUSED if the other end sent a refusal before it closed. */
-static int finish_send(struct link *l, int err, struct refusal *refusal)
+static enum err finish_send(struct link *l, enum err err, struct refusal *refusal)
 {
     if (err == ERR_CLOSED && look_for_refusal(l, refusal) == ERR_REFUSED)
         err = ERR_REFUSED;
     return link_close_on_error(l, err);
 }
 
-int link_check(struct link *l, struct refusal *refusal)
+enum err link_check(struct link *l, struct refusal *refusal)
 {
     return link_close_on_error(l, look_for_refusal(l, refusal));
 }
 
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
 {
-    int err = link_check(l, refusal);
+    enum err err = link_check(l, refusal);
 
     if (err != 0)
         return err;
@@ -402,15 +402,15 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
 }
 
 /* A full socket accepts even a short frame only after much of its queue has left. */
-int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
+enum err link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
 {
     const struct socket_wait w = allow_for(link_wait(l, timeout_ms), socket_queued_bytes(l->fd));
 
     return finish_send(l, send_rest(l, w), refusal);
 }
 
-int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
-              struct refusal *refusal)
+enum err link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
+                   struct refusal *refusal)
 {
     int err = link_send_now(l, type, parts, count, refusal);
 

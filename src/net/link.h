@@ -12,6 +12,7 @@
 #define NET_LINK_H
 
 #include "base/address.h"
+#include "base/err.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "wire/frame.h"
@@ -42,42 +43,42 @@ void link_set_expectation(struct link *l, const struct expectation *e);
  * refusal, the next call of link_open tries the secret's next key, so the two ends need only one
  * key in common. With peer TLS, a certificate that either end rejects also yields
  * REFUSAL_SECRET. */
-int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
-              struct refusal *refusal);
+enum err link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
+                   struct refusal *refusal);
 /* Tries a handshake with each key of the secret, and closes the link again. Returns 0 if the other
  * end speaks the protocol and accepts the credentials, even if it refuses the hello. */
-int link_probe(const struct secret *secret, const struct address *to, const struct hello *hello, int timeout_ms,
-               struct refusal *refusal);
+enum err link_probe(const struct secret *secret, const struct address *to, const struct hello *hello, int timeout_ms,
+                    struct refusal *refusal);
 /* Returns the welcome from the last successful link_open, or all zeros if there has been none. */
 const struct welcome *link_welcomed(const struct link *l);
 /* Returns zeros if the link is closed. */
 struct round_trip link_round_trip(const struct link *l);
 /* Returns the error that link_send would return before it sends a byte: ERR_CLOSED if the other end
  * has closed the link, or ERR_REFUSED with *refusal. Does not block. Any error closes the link. */
-int link_check(struct link *l, struct refusal *refusal);
+enum err link_check(struct link *l, struct refusal *refusal);
 /* Sends one frame, whose payload is in `parts`. It may have at most LINK_PARTS_MAX parts and
  * FRAME_PAYLOAD_MAX bytes. The time limit is timeout_ms, plus 1 ms for each LINK_RATE_MIN bytes in
  * the frame or already queued in the socket. Returns ERR_REFUSED and sets *refusal if the other end
  * has sent a refusal in the meantime. Any error closes the link. */
-int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
-              struct refusal *refusal);
+enum err link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
+                   struct refusal *refusal);
 /* These functions split link_send into two calls. link_send_now does not block, and returns
  * LINK_UNSENT if the socket did not accept everything. The parts must then stay unchanged until
  * link_send_rest has sent the rest. */
 #define LINK_UNSENT 1
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal);
-int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);
+enum err link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);
 
 /* Takes ownership of an accepted descriptor, and reads the hello. `nonces` holds the random values
  * that the two ends have exchanged in order to prove that they have the secret (accept_queue.h), or
  * is NULL if none were exchanged. Returns ERR_PERMISSION if the two secrets have no key in common,
  * or only one end has a secret. In that case *hello is not set, and the other end has been
  * notified. */
-int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello);
+enum err link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello);
 /* Like link_accept, for a connection with peer TLS. Takes ownership of `tls`. Returns
  * ERR_PERMISSION and sets *why if the certificate does not name the host in the hello. */
-int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why);
-int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
+enum err link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why);
+enum err link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
 /* Responds to the hello with a refusal, and closes the link. */
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms);
 /* Refuses a member of another cluster with REFUSAL_CLUSTER, and closes the link. The other end may
@@ -89,7 +90,7 @@ void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms
  * the start of the frame, and is negative for no limit. The rest must arrive within
  * LINK_FRAME_TIMEOUT_MS plus the time for the frame's size at LINK_RATE_MIN. The errors are
  * ERR_IN_TRANSIT (a corrupt frame), ERR_CLOSED and ERR_TIMEOUT, and each closes the link. */
-int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
+enum err link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
 
 /* A callback that shows that a long frame is still arriving. While the frame is incomplete,
  * link_receive calls `report` every `period_ms`, provided that bytes have arrived in that period.

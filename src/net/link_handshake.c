@@ -20,7 +20,7 @@
 #include "wire/frame.h"
 
 /* Ends the present connection; 0 if a new one may begin. */
-static int make_free(struct link *l)
+static enum err make_free(struct link *l)
 {
     link_close(l);
     if (atomic_load(&l->interrupted))
@@ -39,9 +39,9 @@ static void begin_macs(struct link *l, const uint8_t key[SECRET_KEY_SIZE], const
 }
 
 /* Encrypts an authenticated link. */
-static int begin_tls(struct link *l, enum mac_side ours, struct socket_wait w)
+static enum err begin_tls(struct link *l, enum mac_side ours, struct socket_wait w)
 {
-    int err;
+    enum err err;
 
     if (!l->authenticated)
         return 0;
@@ -60,9 +60,9 @@ static int begin_tls(struct link *l, enum mac_side ours, struct socket_wait w)
 }
 
 /* Sends an encoded greeting, and frees it. */
-static int send_greeting(struct link *l, enum frame_type type, struct bytes *greeting, struct socket_wait w)
+static enum err send_greeting(struct link *l, enum frame_type type, struct bytes *greeting, struct socket_wait w)
 {
-    int err = ERR_CLOSED;
+    enum err err = ERR_CLOSED;
 
     CHECK(!greeting->overflow);
     if (link_is_usable(l))
@@ -74,11 +74,11 @@ static int send_greeting(struct link *l, enum frame_type type, struct bytes *gre
 /* ---- connecting side ---- */
 
 /* Exchanges nonces; all later frames have a MAC. */
-static int challenge(struct link *l, struct socket_wait w, struct refusal *refusal)
+static enum err challenge(struct link *l, struct socket_wait w, struct refusal *refusal)
 {
     struct nonces nonces;
     struct view payload = {NULL, 0};
-    int err;
+    enum err err;
 
     nonce_make(nonces.caller);
     err = link_send_frame(l, FRAME_CHALLENGE, (struct iovec){nonces.caller, sizeof nonces.caller}, w);
@@ -94,12 +94,12 @@ static int challenge(struct link *l, struct socket_wait w, struct refusal *refus
 }
 
 /* Sends the hello and reads the response. */
-static int greet(struct link *l, const struct hello *hello, struct socket_wait w, struct refusal *refusal)
+static enum err greet(struct link *l, const struct hello *hello, struct socket_wait w, struct refusal *refusal)
 {
     struct bytes out = {.limit = FRAME_GREETING_MAX};
     struct view payload = {NULL, 0};
     struct welcome welcome;
-    int err;
+    enum err err;
 
     hello_encode(hello, &out);
     err = send_greeting(l, FRAME_HELLO, &out, w);
@@ -118,11 +118,11 @@ static int greet(struct link *l, const struct hello *hello, struct socket_wait w
 }
 
 /* In TLS 1.3 the rejection of this end's certificate arrives only instead of the welcome. */
-static int greet_over_tls(struct link *l, const char *host, const struct hello *hello, struct socket_wait w,
-                          struct refusal *refusal)
+static enum err greet_over_tls(struct link *l, const char *host, const struct hello *hello, struct socket_wait w,
+                               struct refusal *refusal)
 {
     l->tls = peer_tls_connect(l->fd, host);
-    const int err = greet(l, hello, w, refusal);
+    const enum err err = greet(l, hello, w, refusal);
     const char *failure = peer_tls_failure(l->tls);
 
     if (failure == NULL)
@@ -168,11 +168,11 @@ static void describe_expected_member(struct link *l, const char *host, struct so
     send_expectation(l, l->expectation, w);
 }
 
-int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
-              struct refusal *refusal)
+enum err link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
+                   struct refusal *refusal)
 {
     struct socket_wait w = link_wait(l, timeout_ms);
-    int err = make_free(l);
+    enum err err = make_free(l);
 
     if (err == 0)
         err = socket_reconnect(to, w, &l->late, &l->fd);
@@ -191,12 +191,12 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
     return link_close_on_error(l, err);
 }
 
-int link_probe(const struct secret *secret, const struct address *to, const struct hello *hello, int timeout_ms,
-               struct refusal *refusal)
+enum err link_probe(const struct secret *secret, const struct address *to, const struct hello *hello, int timeout_ms,
+                    struct refusal *refusal)
 {
     struct link *l = link_new();
     const unsigned tries = secret->count > 0 ? secret->count : 1;
-    int err = 0;
+    enum err err = 0;
 
     link_set_secret(l, secret);
     for (unsigned i = 0; i < tries; i++) { /* each refusal makes the link use the next key */
@@ -219,7 +219,7 @@ const struct welcome *link_welcomed(const struct link *l)
 /* ---- accepting side ---- */
 
 /* Sends the reason in a frame without MAC, which the other end could not verify. */
-static int refuse_unverified(struct link *l, const char *text, struct socket_wait w)
+static enum err refuse_unverified(struct link *l, const char *text, struct socket_wait w)
 {
     struct refusal refusal = {.reason = REFUSAL_SECRET};
     struct bytes out = {.limit = FRAME_GREETING_MAX};
@@ -230,11 +230,11 @@ static int refuse_unverified(struct link *l, const char *text, struct socket_wai
     return ERR_PERMISSION;
 }
 
-static int read_hello(struct link *l, const struct nonces *nonces, struct socket_wait w, struct hello *hello)
+static enum err read_hello(struct link *l, const struct nonces *nonces, struct socket_wait w, struct hello *hello)
 {
     struct frame_header h = {};
     struct view payload = {NULL, 0};
-    int err;
+    enum err err;
 
     l->authenticated = nonces != NULL;
     err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
@@ -260,9 +260,9 @@ static int read_hello(struct link *l, const struct nonces *nonces, struct socket
     return refuse_unverified(l, advice("this cluster uses a different cluster secret: compare the -secret files"), w);
 }
 
-int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello)
+enum err link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello)
 {
-    int err = make_free(l);
+    enum err err = make_free(l);
 
     l->fd = fd; /* also after an error, so that it is closed */
     if (err == 0)
@@ -270,10 +270,10 @@ int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout
     return link_close_on_error(l, err);
 }
 
-int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why)
+enum err link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why)
 {
     const struct socket_wait w = link_wait(l, timeout_ms);
-    int err = make_free(l);
+    enum err err = make_free(l);
 
     l->fd = fd;
     l->tls = tls;
@@ -284,11 +284,11 @@ int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, str
     return link_close_on_error(l, err);
 }
 
-int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
+enum err link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
 {
     struct socket_wait wait = socket_allow_for_distance(l->fd, link_wait(l, timeout_ms));
     struct bytes out = {.limit = FRAME_GREETING_MAX};
-    int err;
+    enum err err;
 
     welcome_encode(w, &out);
     err = send_greeting(l, FRAME_WELCOME, &out, wait);
@@ -298,7 +298,7 @@ int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
     return link_close_on_error(l, err);
 }
 
-static int send_refusal(struct link *l, const struct refusal *r, struct socket_wait w)
+static enum err send_refusal(struct link *l, const struct refusal *r, struct socket_wait w)
 {
     struct bytes out = {.limit = FRAME_GREETING_MAX};
 
@@ -306,11 +306,11 @@ static int send_refusal(struct link *l, const struct refusal *r, struct socket_w
     return send_greeting(l, FRAME_REFUSED, &out, w);
 }
 
-static int read_expectation(struct link *l, struct socket_wait w, struct expectation *out)
+static enum err read_expectation(struct link *l, struct socket_wait w, struct expectation *out)
 {
     struct view payload = {NULL, 0};
     struct frame_header h = {};
-    int err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
+    enum err err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
 
     if (err != 0)
         return err;
@@ -325,7 +325,7 @@ static int read_expectation(struct link *l, struct socket_wait w, struct expecta
 void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out)
 {
     const struct socket_wait w = socket_allow_for_distance(l->fd, link_wait(l, timeout_ms));
-    int err = send_refusal(l, r, w);
+    enum err err = send_refusal(l, r, w);
 
     /* The caller may send both forms. The long one comes last, and replaces the short one. */
     if (err == 0)
@@ -337,7 +337,7 @@ void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms
 
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms)
 {
-    const int err = send_refusal(l, r, link_wait(l, timeout_ms));
+    const enum err err = send_refusal(l, r, link_wait(l, timeout_ms));
 
     /* A close with unread input could destroy the refusal. Before the welcome there is none, for a
      * member sends nothing between its hello and the response. */

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/checksum.h"
+#include "base/err.h"
 #include "net/limits.h"
 #include "net/link.h"
 #include "net/secret.h"
@@ -65,21 +66,21 @@ struct link {
     int rest_count;
 };
 
-bool link_is_usable(struct link *l);              /* true if open and not interrupted */
-int link_close_on_error(struct link *l, int err); /* closes the link if err is not 0; returns err */
-int link_io_error(const struct link *l, int err); /* maps a TLS error to a link error */
+bool link_is_usable(struct link *l);                        /* true if open and not interrupted */
+enum err link_close_on_error(struct link *l, enum err err); /* closes the link if err is not 0; returns err */
+enum err link_io_error(const struct link *l, enum err err); /* maps a TLS error to a link error */
 
 /* Reads until the frame at l->begin is complete. Its payload may have at most `limit` bytes. */
-int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h);
+enum err link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h);
 /* Verifies and consumes the frame at l->begin. *payload is valid until the next read. Returns
  * ERR_IN_TRANSIT if the checksum or MAC is wrong. The frame is then not consumed, and can be tried
  * with another key. */
-int link_take_frame(struct link *l, const struct frame_header *h, struct view *payload);
+enum err link_take_frame(struct link *l, const struct frame_header *h, struct view *payload);
 /* Reads a frame from the accepting end, which must be of the type `expected`. If a refusal arrives
  * instead, returns ERR_REFUSED and sets *refusal. Once the handshake is complete, the accepting end
  * sends only refusals, so `expected` must then be FRAME_REFUSED. */
-int link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
-                       struct refusal *refusal);
-int link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w);
+enum err link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
+                            struct refusal *refusal);
+enum err link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w);
 
 #endif

@@ -136,7 +136,7 @@ static int verify_own(SSL_CTX *ssl, unsigned long flags, struct validity *dates)
     return error;
 }
 
-int peer_tls_check_own(struct tls_context *c, const struct options *o, struct validity *dates, struct why *why)
+enum err peer_tls_check_own(struct tls_context *c, const struct options *o, struct validity *dates, struct why *why)
 {
     SSL_CTX *ssl = (SSL_CTX *)c;
     struct address own;
@@ -170,12 +170,12 @@ static int choose_certificate(SSL *connection, void *)
 }
 
 /* Checks the files, which choose_certificate reads again for each connection to etcd. */
-static int offer_certificate_to_etcd(SSL_CTX *ssl, const struct peer_tls_options *o, struct why *why)
+static enum err offer_certificate_to_etcd(SSL_CTX *ssl, const struct peer_tls_options *o, struct why *why)
 {
     const struct tls_files files = {
         .certificate = o->cert_for_etcd, .key = o->key_for_etcd, .allows_exposed_key = true};
     SSL_CTX *trial = tls_new_ssl_context(TLS1_3_VERSION);
-    const int err = tls_load_pair(trial, &files, "key (--peer-client-key-file)", why);
+    const enum err err = tls_load_pair(trial, &files, "key (--peer-client-key-file)", why);
 
     SSL_CTX_free(trial);
     CHECK_ALLOC(SSL_CTX_set_app_data(ssl, (void *)(uintptr_t)o) == 1);
@@ -194,14 +194,14 @@ static SSL_CTX *new_context(void)
     return ssl;
 }
 
-int peer_tls_load(const struct options *o, struct tls_context **out, struct why *why)
+enum err peer_tls_load(const struct options *o, struct tls_context **out, struct why *why)
 {
     const struct peer_tls_options *p = &o->peer_tls;
     const struct tls_ca_option ca_option = {advice("CA file (-peer-ca)"), "rotate the CA to revoke a certificate"};
     const struct tls_files files = {
         .certificate = p->cert, .key = p->key, .allows_exposed_key = o->etcd.tolerates_weak_tls};
     SSL_CTX *ssl = new_context();
-    int err = tls_load_pair(ssl, &files, advice("key (-peer-key)"), why);
+    enum err err = tls_load_pair(ssl, &files, advice("key (-peer-key)"), why);
 
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, verify_peer, ssl);
@@ -242,7 +242,7 @@ void peer_tls_use(struct tls_context *c)
     pthread_mutex_unlock(&context_lock);
 }
 
-int peer_tls_reload_revocations(struct why *why)
+enum err peer_tls_reload_revocations(struct why *why)
 {
     return tls_context_reload_revocations(context, why);
 }
@@ -273,7 +273,7 @@ struct tls *peer_tls_accept(int fd)
     return t;
 }
 
-int peer_tls_check_address(const struct tls *t, const char *address, struct why *why)
+enum err peer_tls_check_address(const struct tls *t, const char *address, struct why *why)
 {
     struct socket_peer from;
     struct address stated;

@@ -51,7 +51,7 @@ static int query(const char *host, int flags, struct ip_addresses *out)
     return 0;
 }
 
-static int err_of(int error)
+static enum err err_of(int error)
 {
     return error == EAI_MEMORY ? ERR_NO_RESOURCES : ERR_RESOLVE;
 }
@@ -66,7 +66,7 @@ static void set_port(struct ip_addresses *addresses, uint16_t port)
     }
 }
 
-int resolver_query(const char *host, uint16_t port, struct ip_addresses *out)
+enum err resolver_query(const char *host, uint16_t port, struct ip_addresses *out)
 {
     const int error = query(host, host == NULL ? AI_PASSIVE : 0, out);
 
@@ -157,7 +157,7 @@ static bool is_interrupted(struct socket_wait w)
 
 /* The shortened wait counts from the start of the look-up, so a silent name server delays only the
  * connection that started it. */
-static int await_addresses(struct name *n, struct socket_wait w, struct ip_addresses *out)
+static enum err await_addresses(struct name *n, struct socket_wait w, struct ip_addresses *out)
 {
     uint64_t now = clock_now_ms();
     const uint64_t part_ms = (MAX(w.until_ms, now) - now) / RESOLVER_WAIT_PART;
@@ -184,13 +184,13 @@ static int await_addresses(struct name *n, struct socket_wait w, struct ip_addre
 
 /* ---- the interface to the cache ---- */
 
-int resolver_find(const struct address *to, struct socket_wait w, struct ip_addresses *out)
+enum err resolver_find(const struct address *to, struct socket_wait w, struct ip_addresses *out)
 {
     if (!needs_look_up(to->host))
         return resolver_query(to->host, to->port, out);
     pthread_mutex_lock(&cache.lock);
     struct name *n = find_or_add_name(to->host, clock_now_ms());
-    const int err = n != NULL ? await_addresses(n, w, out) : ERR_NO_RESOURCES;
+    const enum err err = n != NULL ? await_addresses(n, w, out) : ERR_NO_RESOURCES;
     pthread_mutex_unlock(&cache.lock);
     if (err == 0)
         set_port(out, to->port);

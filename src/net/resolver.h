@@ -11,6 +11,7 @@
 
 #include <netinet/in.h>
 
+#include "base/err.h"
 #include "net/limits.h"
 #include "net/socket.h"
 
@@ -28,12 +29,12 @@ struct ip_addresses {
 
 /* Looks up `host` without the cache, for as long as that takes. NULL gives the wildcard addresses.
  * The errors are ERR_RESOLVE and ERR_NO_RESOURCES. */
-int resolver_query(const char *host, uint16_t port, struct ip_addresses *out);
+enum err resolver_query(const char *host, uint16_t port, struct ip_addresses *out);
 
 /* Starts a look-up unless one is running, and waits for it within `w`. If the name has cached
  * addresses, they are returned after a fraction of that time (RESOLVER_WAIT_PART). The errors are
  * ERR_RESOLVE, ERR_CLOSED and ERR_NO_RESOURCES. */
-int resolver_find(const struct address *to, struct socket_wait w, struct ip_addresses *out);
+enum err resolver_find(const struct address *to, struct socket_wait w, struct ip_addresses *out);
 
 /* Refreshes the addresses of a member's host in the background, and keeps them even if a look-up
  * fails. Other names lose their addresses then. The effect lasts for RESOLVER_KEEP_MS. */

@@ -51,7 +51,7 @@ static bool is_utf16(const char *text, size_t size)
 }
 
 /* Reads the open file as a text. */
-static int read_text(int fd, const char *path, char text[SECRET_FILE_MAX_BYTES], struct why *why)
+static enum err read_text(int fd, const char *path, char text[SECRET_FILE_MAX_BYTES], struct why *why)
 {
     struct stat stat;
     ssize_t size;
@@ -82,7 +82,7 @@ static void make_key(const char *text, uint8_t out[SECRET_KEY_SIZE])
     hmac(view_of_text(text), view_of(purpose, sizeof purpose), NULL, 0, out);
 }
 
-static int take_line(const char *path, char *line, struct secret *out, struct why *why)
+static enum err take_line(const char *path, char *line, struct secret *out, struct why *why)
 {
     static const char blanks[] = " \t";
     size_t length = strlen(line);
@@ -109,13 +109,13 @@ static int take_line(const char *path, char *line, struct secret *out, struct wh
 
 /* Release 0.1.0 took the byte-order mark for a part of the secret. So each member accepts the first
  * secret with and without the mark, and one whose file has it uses the form with it first. */
-static int take_lines(const char *path, char *text, struct secret *out, struct why *why)
+static enum err take_lines(const char *path, char *text, struct secret *out, struct why *why)
 {
     const bool marked = strncmp(text, mark, sizeof mark - 1) == 0;
     char *first = marked ? text + strlen(mark) : text;
     char *rest = first;
     char with_mark[sizeof mark + SECRET_TEXT_MAX];
-    int err = take_line(path, strsep(&rest, "\r\n"), out, why);
+    enum err err = take_line(path, strsep(&rest, "\r\n"), out, why);
     const bool first_counts = out->count == 1;
 
     while (rest != NULL && err == 0)
@@ -132,12 +132,12 @@ static int take_lines(const char *path, char *text, struct secret *out, struct w
     return err;
 }
 
-int secret_load(const char *path, struct secret *out, struct why *why)
+enum err secret_load(const char *path, struct secret *out, struct why *why)
 {
     char text[SECRET_FILE_MAX_BYTES] = "";
     struct secret found = {};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    int err = read_text(fd, path, text, why);
+    enum err err = read_text(fd, path, text, why);
 
     if (err == 0)
         err = take_lines(path, text, &found, why);
@@ -220,8 +220,8 @@ static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_S
     text_hex(out + 2 * NONCE_SIZE + 1, made, sizeof made);
 }
 
-int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
-                     char out[REQUEST_MAC_MAX])
+enum err request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
+                          char out[REQUEST_MAC_MAX])
 {
     uint8_t given[NONCE_SIZE];
 

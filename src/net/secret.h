@@ -39,7 +39,7 @@ struct secret {
  *
  * Returns ERR_PERMISSION if the file's group can write it, or if other users have any access to it.
  * The other errors are ERR_NOT_FOUND, ERR_INVALID and ERR_IO. *why gives the remedy. */
-int secret_load(const char *path, struct secret *out, struct why *why);
+enum err secret_load(const char *path, struct secret *out, struct why *why);
 
 struct nonces {
     uint8_t caller[NONCE_SIZE], called[NONCE_SIZE]; /* from the connecting and the accepting end */
@@ -71,8 +71,8 @@ struct authenticated_request {
 };
 /* Writes "NONCE MAC" for the request to `out`. Returns ERR_MALFORMED if `nonce` is not a valid
  * nonce. */
-int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
-                     char out[REQUEST_MAC_MAX]);
+enum err request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
+                          char out[REQUEST_MAC_MAX]);
 /* Returns whether the MAC was computed with one of the secret's keys, and copies its nonce to
  * `nonce`. The caller must check that this member issued the nonce, and that the nonce has not been
  * used before. */

@@ -32,7 +32,7 @@ struct socket_wait socket_wait_for(int timeout_ms, int wake)
     return (struct socket_wait){.until_ms = until_ms, .wake = wake};
 }
 
-int socket_await(int fd, short events, struct socket_wait w)
+enum err socket_await(int fd, short events, struct socket_wait w)
 {
     struct pollfd polled[2] = {{.fd = fd, .events = events}, {.fd = w.wake, .events = POLLIN}};
 
@@ -124,7 +124,7 @@ static int listen_family(const struct ip_addresses *list, int family, int *out)
     return error;
 }
 
-static int listen_failed(int error, const char *host, uint16_t port, struct why *why)
+static enum err listen_failed(int error, const char *host, uint16_t port, struct why *why)
 {
     struct address at = {.port = port};
     char text[ADDRESS_MAX];
@@ -206,11 +206,11 @@ uint16_t socket_reserve_port(void)
     return ntohs(at.sin_port);
 }
 
-int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
+enum err socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
 {
     const bool all = means_all_addresses(host);
     struct ip_addresses list;
-    const int err = resolver_query(all ? NULL : host, port, &list);
+    const enum err err = resolver_query(all ? NULL : host, port, &list);
 
     if (err != 0)
         return why_set(why, err, "cannot listen on \"%s\": %s; give a bare address of this host", host, err_text(err));
@@ -224,7 +224,7 @@ int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
     return 0;
 }
 
-int socket_accept(int listener, int *fd)
+enum err socket_accept(int listener, int *fd)
 {
     for (;;) {
         int accepted = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -246,7 +246,7 @@ int socket_accept(int listener, int *fd)
 
 /* ---- connecting ---- */
 
-static int connect_error(int error)
+static enum err connect_error(int error)
 {
     if (error == ETIMEDOUT)
         return ERR_TIMEOUT;
@@ -268,11 +268,11 @@ static bool is_connected_to_itself(int fd)
     return our_size == their_size && memcmp(&ours, &theirs, our_size) == 0;
 }
 
-static int await_connection(int fd, struct socket_wait w)
+static enum err await_connection(int fd, struct socket_wait w)
 {
     int error = 0;
     socklen_t size = sizeof error;
-    int err = socket_await(fd, POLLOUT, w);
+    enum err err = socket_await(fd, POLLOUT, w);
 
     if (err != 0)
         return err;
@@ -281,10 +281,10 @@ static int await_connection(int fd, struct socket_wait w)
     return error == 0 ? 0 : connect_error(error);
 }
 
-static int connect_one(const union ip_address *a, struct socket_wait w, struct socket_attempt *late, int *out)
+static enum err connect_one(const union ip_address *a, struct socket_wait w, struct socket_attempt *late, int *out)
 {
     int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0)
         return connect_error(errno);
@@ -320,10 +320,10 @@ static struct socket_wait share_of(struct socket_wait w, unsigned addresses_left
     return w;
 }
 
-static int connect_any(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd)
+static enum err connect_any(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd)
 {
     struct ip_addresses list;
-    int err = resolver_find(to, w, &list);
+    enum err err = resolver_find(to, w, &list);
 
     if (err != 0)
         return err;
@@ -342,10 +342,10 @@ void socket_clear_attempt(struct socket_attempt *a)
     a->fd = -1;
 }
 
-int socket_connect(const struct address *to, struct socket_wait w, int *fd)
+enum err socket_connect(const struct address *to, struct socket_wait w, int *fd)
 {
     struct socket_attempt late = {.fd = -1};
-    const int err = connect_any(to, w, &late, fd);
+    const enum err err = connect_any(to, w, &late, fd);
 
     socket_clear_attempt(&late);
     return err;
@@ -354,12 +354,12 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd)
 /* A longer timeout for every attempt would delay the reconnection after a partition, because TCP
  * repeats a lost SYN only after a second. The late connection itself is not used, because the
  * other end may have closed it, and the address may have changed. */
-int socket_reconnect(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd)
+enum err socket_reconnect(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd)
 {
     if (late->fd >= 0)
         w = socket_allow_for_distance(late->fd, w);
     socket_clear_attempt(late);
-    const int err = connect_any(to, w, late, fd);
+    const enum err err = connect_any(to, w, late, fd);
 
     if (err == 0)
         socket_clear_attempt(late);
@@ -369,18 +369,18 @@ int socket_reconnect(const struct address *to, struct socket_wait w, struct sock
 /* ---- reading and writing ---- */
 
 /* For a connection that was established, nearly every error means that it has ended. */
-static int io_error(int error)
+static enum err io_error(int error)
 {
     bool ours = error == EBADF || error == EFAULT || error == EINVAL || error == ENOTSOCK;
 
     return ours || err_lacks_resources(error) ? ERR_IO : ERR_CLOSED;
 }
 
-int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got)
+enum err socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got)
 {
     for (;;) {
         const ssize_t n = recv(fd, data, size, 0);
-        int err;
+        enum err err;
 
         if (n >= 0) {
             *got = (size_t)n;
@@ -407,7 +407,7 @@ void socket_skip(struct iovec **parts, int *count, size_t size)
     }
 }
 
-int socket_write_now(int fd, struct iovec **parts, int *count)
+enum err socket_write_now(int fd, struct iovec **parts, int *count)
 {
     socket_skip(parts, count, 0);
     while (*count > 0) {

@@ -32,7 +32,7 @@ struct socket_wait socket_wait_for(int timeout_ms, int wake);
  * means all addresses, including IPv6 if available. For a host name, it uses the first IPv4 address
  * that belongs to this machine, or an IPv6 address if there is none. On ERR_IN_USE, ERR_RESOLVE,
  * ERR_PERMISSION or ERR_NO_RESOURCES, *why gives the address and the remedy. */
-int socket_listen(const char *host, uint16_t port, int *fd, struct why *why);
+enum err socket_listen(const char *host, uint16_t port, int *fd, struct why *why);
 /* Sets TCP_NODELAY and TCP keepalive on a listener for clients. Its connections inherit them from
  * accept(2); socket_accept would replace them with the stricter options for peers. */
 void socket_set_client_options(int listener);
@@ -53,10 +53,10 @@ enum socket_reach socket_reach(const char *host, const char *listen_host);
 uint16_t socket_reserve_port(void);
 /* Accepts a connection without blocking. Returns ERR_TIMEOUT if none is pending, ERR_NO_RESOURCES
  * if no descriptor is left (retry after a short wait), or ERR_CLOSED after shutdown(2). */
-int socket_accept(int listener, int *fd);
+enum err socket_accept(int listener, int *fd);
 /* Connects, and sets TCP_NODELAY. Each call resolves the name and tries every address. The errors
  * are ERR_RESOLVE, ERR_UNREACHABLE, ERR_TIMEOUT and ERR_NO_RESOURCES. */
-int socket_connect(const struct address *to, struct socket_wait w, int *fd);
+enum err socket_connect(const struct address *to, struct socket_wait w, int *fd);
 
 /* A connection attempt that has timed out, and that the kernel continues. */
 struct socket_attempt {
@@ -65,19 +65,19 @@ struct socket_attempt {
 /* Like socket_connect, for a caller that retries. An attempt that times out is kept in *late. If it
  * has succeeded by the next call, the host is only distant, and that call extends its deadline as
  * socket_allow_for_distance does. */
-int socket_reconnect(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd);
+enum err socket_reconnect(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd);
 void socket_clear_attempt(struct socket_attempt *a);
 
 /* Reads the available input, waiting for at least one byte. The errors are ERR_TIMEOUT, ERR_CLOSED
  * and ERR_IO. */
-int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got);
+enum err socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 /* Writes without blocking. On ERR_TIMEOUT, *parts and *count describe the unwritten rest. */
-int socket_write_now(int fd, struct iovec **parts, int *count);
+enum err socket_write_now(int fd, struct iovec **parts, int *count);
 /* Advances *parts and *count past `size` bytes, and past any empty parts that follow. */
 void socket_skip(struct iovec **parts, int *count, size_t size);
 /* Waits for POLLIN or POLLOUT. Returns 0 if the socket is ready, has reached its end, or has an
  * error. The next call on the socket shows which. */
-int socket_await(int fd, short events, struct socket_wait w);
+enum err socket_await(int fd, short events, struct socket_wait w);
 
 /* The numeric address of a connection's other end, or "?" if it is unknown. An IPv4 address is in
  * IPv4 notation, even on an IPv6 socket. */

@@ -27,7 +27,7 @@
 /* ---- certificates and keys: a struct tls_context is OpenSSL's SSL_CTX ---- */
 
 /* The first error in OpenSSL's queue is the cause. Those of its decoders say little. */
-static int load_failed(const char *what, const char *path, struct why *why)
+static enum err load_failed(const char *what, const char *path, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
@@ -59,7 +59,7 @@ const char *tls_system_ca_file(void)
     return path != NULL && path[0] != '\0' ? path : X509_get_default_cert_file();
 }
 
-int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why)
+enum err tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why)
 {
     static char no_password[] = ""; /* OpenSSL would ask at the terminal */
     const char *key = f->key != NULL ? f->key : f->certificate;
@@ -147,7 +147,7 @@ static int require_anonymous_client(X509_STORE_CTX *chain, void *ssl)
     return is_valid;
 }
 
-int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why)
+enum err tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why)
 {
     const STACK_OF(X509_OBJECT) *all = NULL;
 
@@ -165,7 +165,7 @@ int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, str
 
 /* The request names no CAs. A client would else keep a certificate of another one to
  * itself, and could not be told what is wrong with it. */
-static int ask_for_certificates(SSL_CTX *ssl, const char *ca_file, struct why *why)
+static enum err ask_for_certificates(SSL_CTX *ssl, const char *ca_file, struct why *why)
 {
     const struct tls_ca_option option = {advice("CA file (-tls-client-ca)"),
                                          advice("omit the revoked names from -users")};
@@ -180,7 +180,7 @@ static int ask_for_certificates(SSL_CTX *ssl, const char *ca_file, struct why *w
     return tls_load_ca(ssl, ca_file, option, why);
 }
 
-static int load_cas(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
+static enum err load_cas(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
 {
     CHECK(f->ca == NULL || f->client_ca == NULL);
     if (f->client_ca != NULL)
@@ -195,7 +195,7 @@ static int load_cas(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
 
 /* Restricts TLS 1.2 to those of the suites that libssl has. As in Go, TLS 1.3 is not affected, and
  * the ChaCha20 suites may omit the name of their hash. */
-static int restrict_ciphers(SSL_CTX *ssl, const char *suites, struct why *why)
+static enum err restrict_ciphers(SSL_CTX *ssl, const char *suites, struct why *why)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
 
@@ -217,7 +217,7 @@ static int restrict_ciphers(SSL_CTX *ssl, const char *suites, struct why *why)
     return 0;
 }
 
-static int apply_policy(SSL_CTX *ssl, const struct tls_policy *p, struct why *why)
+static enum err apply_policy(SSL_CTX *ssl, const struct tls_policy *p, struct why *why)
 {
     if (p->needs_certificate) {
         SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
@@ -231,10 +231,10 @@ static int apply_policy(SSL_CTX *ssl, const struct tls_policy *p, struct why *wh
     return p->cipher_suites != NULL && !p->needs_tls13 ? restrict_ciphers(ssl, p->cipher_suites, why) : 0;
 }
 
-int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why)
+enum err tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why)
 {
     SSL_CTX *ssl = tls_new_ssl_context(f->policy.needs_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
-    int err = 0;
+    enum err err = 0;
 
     ERR_clear_error();
     SSL_CTX_set_alpn_select_cb(ssl, choose_protocol, NULL);
@@ -319,7 +319,7 @@ bool tls_context_trusts(const struct tls_context *c, const struct certificate *c
     return certificate_has_ca_in(client, SSL_CTX_get_cert_store((const SSL_CTX *)c));
 }
 
-int tls_context_reload_revocations(const struct tls_context *c, struct why *why)
+enum err tls_context_reload_revocations(const struct tls_context *c, struct why *why)
 {
     return certificate_rules_reload((const SSL_CTX *)c, why);
 }
@@ -453,13 +453,13 @@ void tls_free(struct tls *t)
     free(t);
 }
 
-static int fault(struct tls *t, int err, const char *text)
+static enum err fault(struct tls *t, enum err err, const char *text)
 {
     t->error = text != NULL ? text : "TLS protocol error";
     return err;
 }
 
-static int refused(struct tls *t)
+static enum err refused(struct tls *t)
 {
     const unsigned long error = ERR_peek_error();
 
@@ -534,7 +534,7 @@ int tls_write(struct tls *t, const void *data, size_t size)
     return result;
 }
 
-int tls_handshake(struct tls *t)
+enum err tls_handshake(struct tls *t)
 {
     int result;
 
@@ -543,10 +543,10 @@ int tls_handshake(struct tls *t)
     return result > 0 ? 0 : result;
 }
 
-int tls_handshake_all(struct tls *t, int fd, struct socket_wait w)
+enum err tls_handshake_all(struct tls *t, int fd, struct socket_wait w)
 {
     for (;;) {
-        int err = tls_handshake(t);
+        enum err err = tls_handshake(t);
 
         if (err != ERR_TIMEOUT)
             return err;
@@ -586,14 +586,14 @@ const char *tls_error_text(const struct tls *t)
 
 /* ---- with TLS or without ---- */
 
-int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got)
+enum err tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got)
 {
     if (t == NULL)
         return socket_read_some(fd, data, size, w, got);
     *got = 0;
     for (;;) {
         const int result = tls_read(t, data, size);
-        int err;
+        enum err err;
 
         if (result > 0) {
             *got = (size_t)result;
@@ -608,7 +608,7 @@ int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_
 }
 
 /* Each write makes a record, so small parts are put together. */
-int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count)
+enum err tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count)
 {
     if (t == NULL)
         return socket_write_now(fd, parts, count);
@@ -631,10 +631,10 @@ int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count)
     return 0;
 }
 
-int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w)
+enum err tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w)
 {
     for (;;) {
-        int err = tls_write_now(t, fd, &parts, &count);
+        enum err err = tls_write_now(t, fd, &parts, &count);
 
         if (err != ERR_TIMEOUT)
             return err;

@@ -4,6 +4,7 @@
 #ifndef NET_TLS_H
 #define NET_TLS_H
 
+#include "base/err.h"
 #include "base/options.h"
 #include "net/certificate.h"
 #include "net/socket.h"
@@ -31,7 +32,7 @@ const char *tls_system_ca_file(void);
 /* Loads the files that *f names into a new context, *out. Returns ERR_INVALID, or ERR_PERMISSION if
  * the key is exposed, and *why then gives the file and the reason. An expired certificate is not an
  * error. */
-int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
+enum err tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
 void tls_context_free(struct tls_context *c); /* `c` may be NULL */
 /* Returns the earliest expiry time in the certificate chain, in seconds since 1970, or 0 if there
  * is no certificate. If the chain has both an old and a renewed version of a certificate, only the
@@ -92,14 +93,14 @@ void tls_free(struct tls *t); /* `t` may be NULL */
 int tls_read(struct tls *t, void *data, size_t size);
 int tls_peek(struct tls *t, void *data, size_t size); /* leaves the bytes for the next read */
 int tls_write(struct tls *t, const void *data, size_t size);
-int tls_handshake(struct tls *t); /* only performs the handshake; returns 0 when it is done */
+enum err tls_handshake(struct tls *t); /* only performs the handshake; returns 0 when it is done */
 /* Performs the whole handshake, waiting for the socket `fd` as long as `w` allows. */
-int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
+enum err tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
 /* Returns the client's certificate after the handshake, and the caller frees it. Returns NULL if
  * the client presented none, or if it has already been taken. */
 struct certificate *tls_take_certificate(struct tls *t);
 /* Reads only the revocation list again. After an error, the old list stays in use. */
-int tls_context_reload_revocations(const struct tls_context *c, struct why *why);
+enum err tls_context_reload_revocations(const struct tls_context *c, struct why *why);
 /* Returns whether the rules of `c`, which may be newer than the connection, reject the certificate
  * of its client. */
 bool tls_context_revokes(const struct tls_context *c, const struct tls *t);
@@ -113,8 +114,8 @@ const char *tls_error_text(const struct tls *t); /* a static error message, or N
 /* These read and write `fd`, through TLS unless `t` is NULL. tls_read_some waits for at least one
  * byte. tls_write_now does not block, and on ERR_TIMEOUT leaves the unwritten rest in *parts and
  * *count. tls_write_all waits until everything is written, and modifies the iovecs. */
-int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got);
-int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count);
-int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w);
+enum err tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got);
+enum err tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count);
+enum err tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w);
 
 #endif

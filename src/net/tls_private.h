@@ -4,6 +4,7 @@
 
 #include <openssl/ssl.h>
 
+#include "base/err.h"
 #include "net/tls.h"
 
 struct tls {
@@ -17,7 +18,7 @@ struct tls {
 
 SSL_CTX *tls_new_ssl_context(int lowest_version);
 /* Loads the certificate and its key. Error messages refer to the key file as `key_label`. */
-int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why);
+enum err tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why);
 /* Prepares the verification of the context's own certificate. The caller frees the result. */
 X509_STORE_CTX *tls_new_own_chain(SSL_CTX *ssl);
 struct tls_ca_option {
@@ -26,6 +27,6 @@ struct tls_ca_option {
     const char *label, *how_to_revoke;
 };
 /* Loads a CA file. Returns ERR_INVALID if the file is unusable or contains a revocation list. */
-int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why);
+enum err tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why);
 
 #endif

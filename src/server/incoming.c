@@ -10,7 +10,7 @@ void incoming_recover(struct shared *s, const char *path)
 {
     uint64_t cluster = 0;
     struct raft_pos pos = {0, 0};
-    int err = dump_file_peek(path, &cluster, &pos);
+    enum err err = dump_file_peek(path, &cluster, &pos);
 
     if (err == ERR_NOT_FOUND)
         return;
@@ -30,10 +30,10 @@ enum dump_file_pace incoming_pace(const struct shared *s)
     return DUMP_FILE_DEFERS;
 }
 
-int incoming_write(const char *path, const struct chunk *c, enum dump_file_pace pace)
+enum err incoming_write(const char *path, const struct chunk *c, enum dump_file_pace pace)
 {
     struct dump_file *f = dump_file_new(path);
-    int err = c->offset == 0 ? dump_file_create(f) : 0;
+    enum err err = c->offset == 0 ? dump_file_create(f) : 0;
 
     dump_file_set_pace(f, pace);
     if (err == 0)

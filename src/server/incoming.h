@@ -3,6 +3,7 @@
 #ifndef SERVER_INCOMING_H
 #define SERVER_INCOMING_H
 
+#include "base/err.h"
 #include "store/disk/dump_file.h"
 
 struct shared;
@@ -19,6 +20,6 @@ enum dump_file_pace incoming_pace(const struct shared *s);
  *
  * The file is never synced. Raft counts a snapshot only once the store has loaded and synced it,
  * and after a power failure the leader sends the lost part of the file again. */
-int incoming_write(const char *path, const struct chunk *c, enum dump_file_pace pace);
+enum err incoming_write(const char *path, const struct chunk *c, enum dump_file_pace pace);
 
 #endif

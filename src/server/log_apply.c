@@ -4,13 +4,13 @@
 #include "wire/entry.h"
 
 /* Returns ERR_AGAIN if the store has rolled the batch back, and it must be repeated. */
-static int apply_batch(const struct log_apply *a, struct kv_position *position, struct why *why)
+static enum err apply_batch(const struct log_apply *a, struct kv_position *position, struct why *why)
 {
     struct command_result results[RECOVER_BATCH_ENTRIES];
     struct entry *entries[RECOVER_BATCH_ENTRIES];
     unsigned count = 0;
-    int err = log_store_read(a->log, position->applied.index + 1, a->last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES,
-                             entries, &count);
+    enum err err = log_store_read(a->log, position->applied.index + 1, a->last, RECOVER_BATCH_BYTES,
+                                  RECOVER_BATCH_ENTRIES, entries, &count);
 
     if (err != 0)
         return why_set(why, err, "the log cannot be read: %s", err_text(err));
@@ -18,7 +18,7 @@ static int apply_batch(const struct log_apply *a, struct kv_position *position, 
     if (err == 0)
         err = kv_store_commit(a->kv);
     if (err != 0)
-        kv_store_explain(a->kv, err, why);
+        err = kv_store_explain(a->kv, err, why);
     if (err == 0 && a->report != NULL) {
         for (unsigned i = 0; i < count; i++)
             a->report(a->context, entries[i], &results[i]);
@@ -33,10 +33,10 @@ static int apply_batch(const struct log_apply *a, struct kv_position *position, 
     return 0;
 }
 
-int log_apply(const struct log_apply *a, struct kv_position *position, struct why *why)
+enum err log_apply(const struct log_apply *a, struct kv_position *position, struct why *why)
 {
     while (position->applied.index < a->last) {
-        const int err = apply_batch(a, position, why);
+        const enum err err = apply_batch(a, position, why);
 
         if (err != 0 && err != ERR_AGAIN)
             return err;

@@ -3,6 +3,7 @@
 #ifndef SERVER_LOG_APPLY_H
 #define SERVER_LOG_APPLY_H
 
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
@@ -17,6 +18,6 @@ struct log_apply {
 
 /* Applies and commits the entries that follow position->applied. *position must be the store's
  * current position, and is updated after each commit. */
-int log_apply(const struct log_apply *a, struct kv_position *position, struct why *why);
+enum err log_apply(const struct log_apply *a, struct kv_position *position, struct why *why);
 
 #endif

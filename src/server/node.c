@@ -100,11 +100,11 @@ static struct task *add_task(struct node *n, const struct task_ops *ops, unsigne
  *
  * The task table grows while its first tasks run already: under the lock, so that others see whole
  * entries. */
-static int start_threads(struct node *n, struct why *why)
+static enum err start_threads(struct node *n, struct why *why)
 {
     struct shared *s = node_lock(n);
     char servers[EVENT_LINE_MAX];
-    int err = 0;
+    enum err err = 0;
 
     event_servers(&s->membership.latest, servers, sizeof servers);
     log_info("initial configuration: index=%llu servers=\"%s\"", (unsigned long long)s->membership.latest_index,
@@ -124,12 +124,12 @@ static int start_threads(struct node *n, struct why *why)
     return 0;
 }
 
-static int open_stores(struct node *n, struct why *why)
+static enum err open_stores(struct node *n, struct why *why)
 {
     const char *path = datadir_path(n->datadir, DATADIR_KV);
     const unsigned readers = (unsigned)n->options.threads + NODE_EXTRA_READERS + NODE_PAUSED_RANGES;
     struct why corruption = {};
-    int err = datadir_check_log(n->datadir, why);
+    enum err err = datadir_check_log(n->datadir, why);
 
     if (err == 0 && n->log == NULL)
         err = log_store_open(datadir_path(n->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
@@ -145,9 +145,9 @@ static int open_stores(struct node *n, struct why *why)
 }
 
 /* A start may need space, for example for LMDB's lock files after a copy or with more -threads. */
-static int open_stores_with_ballast(struct node *n, struct why *why)
+static enum err open_stores_with_ballast(struct node *n, struct why *why)
 {
-    int err = open_stores(n, why);
+    enum err err = open_stores(n, why);
 
     n->ballast = ballast_open(datadir_path(n->datadir, DATADIR_BALLAST));
     while (err == ERR_NO_SPACE && ballast_release(n->ballast, BALLAST_STEP_MAX))
@@ -166,7 +166,7 @@ static void set_up_disk_space(struct node *n)
 }
 
 /* A loopback address means the member itself to members on other machines. */
-static int check_reach(const struct shared *s, struct why *why)
+static enum err check_reach(const struct shared *s, struct why *why)
 {
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];
@@ -187,10 +187,10 @@ static const char *const port_options[] = {[PROFILE_RAFTD] = "-peer-port, by def
                                            [PROFILE_SHAJ13] = "-raft",
                                            [PROFILE_BALSA] = "-raft-server-port"};
 
-static int listen_for_peers(struct node *n, const char *host, uint16_t port, struct why *why)
+static enum err listen_for_peers(struct node *n, const char *host, uint16_t port, struct why *why)
 {
     struct why cause = {};
-    const int err = socket_listen(host, port, &n->listeners[n->listener_count], &cause);
+    const enum err err = socket_listen(host, port, &n->listeners[n->listener_count], &cause);
 
     if (err == ERR_IN_USE || err == ERR_PERMISSION)
         return why_set(why, err, "%s (the peer port: %s)", cause.text,
@@ -201,10 +201,10 @@ static int listen_for_peers(struct node *n, const char *host, uint16_t port, str
     return 0;
 }
 
-static int open_descriptors(struct node *n, const struct secret *secret, struct why *why)
+static enum err open_descriptors(struct node *n, const struct secret *secret, struct why *why)
 {
     const struct options *o = &n->options;
-    int err = notifier_open(&n->notifier);
+    enum err err = notifier_open(&n->notifier);
 
     if (err != 0)
         return why_set(why, err, NO_DESCRIPTORS);
@@ -242,12 +242,12 @@ static void begin_listening(struct node *n, struct shared *s)
     n->listen_until = clock_now_ms() + n->options.listen_ms;
 }
 
-int node_open(const struct options *o, struct datadir *d, const struct node_setup *setup, struct node **out,
-              struct why *why)
+enum err node_open(const struct options *o, struct datadir *d, const struct node_setup *setup, struct node **out,
+                   struct why *why)
 {
     struct node *n = xcalloc(1, sizeof *n);
     struct shared *s = &n->shared; /* there is no other thread yet */
-    int err = 0;
+    enum err err = 0;
 
     n->options = *o;
     if (datadir_identity(d)->has_etcd_data)
@@ -317,7 +317,7 @@ static void update_identity(struct node *n)
     const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
     const bool is_fenced = s->split_brain.is_fenced;
     struct why why = {};
-    int err = 0;
+    enum err err = 0;
 
     if (clock_now_ms() >= n->started_ms + n->options.listen_ms + BOOTSTRAP_OVERDUE_MS)
         s->self.bootstrap_size = MIN(s->self.bootstrap_size, datadir_identity(n->datadir)->bootstrap_size);
@@ -351,7 +351,7 @@ struct hello node_probe_hello(struct node *n)
     return hello;
 }
 
-int node_listen_for_old_cluster(struct node *n)
+enum err node_listen_for_old_cluster(struct node *n)
 {
     struct shared *s = node_lock(n);
 
@@ -527,11 +527,11 @@ unsigned node_bootstrap_size(const struct options *o, const struct identity *sel
     return listed;
 }
 
-int node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why)
+enum err node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why)
 {
     struct log_store *log = NULL;
     struct entry *first[BOOTSTRAP_ENTRIES];
-    int err = log_store_open(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
+    enum err err = log_store_open(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
         return err;
@@ -550,10 +550,10 @@ int node_bootstrap(const struct options *o, const char *absent, struct datadir *
     return datadir_record_bootstrap(d, size, why);
 }
 
-int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)
+enum err node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)
 {
     const struct identity given = {.cluster = cluster, .id = datadir_identity(n->datadir)->id, .joined = index};
-    const int err = datadir_record_join(n->datadir, &given, why);
+    const enum err err = datadir_record_join(n->datadir, &given, why);
 
     if (err != 0)
         return err;
@@ -566,7 +566,7 @@ int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *
     return 0;
 }
 
-int node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why)
+enum err node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why)
 {
     struct identity identity = *datadir_identity(n->datadir);
     struct shared *s = node_lock(n);
@@ -658,7 +658,7 @@ static void record_conditions(struct node *n)
 
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation)
 {
-    int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
+    enum err err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
     struct shared *s = node_lock(n);
     const bool is_upgraded = format_upgrade_is_within_window(s);
     enum node_news news = NODE_NOTHING;

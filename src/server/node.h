@@ -169,8 +169,8 @@ struct node_setup {
  * peers and starts the threads. `d` must already record the member's ID and name. If `d` belongs to
  * no cluster yet, the member rejects peers and clients until it has joined one (PHASE_JOINING). The
  * strings in *o must remain valid until node_close. Sets *why on failure. */
-int node_open(const struct options *o, struct datadir *d, const struct node_setup *setup, struct node **out,
-              struct why *why);
+enum err node_open(const struct options *o, struct datadir *d, const struct node_setup *setup, struct node **out,
+                   struct why *why);
 /* If this member is the only voter, waits for up to `timeout_ms` until it is the leader and serves
  * clients. Otherwise it returns immediately, because an election needs other members. */
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
@@ -178,7 +178,7 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms);
  * have replaced a member of an older cluster, and the wait gives that cluster time to connect to
  * this address (state/split_brain.h). Clients must not be served before the function returns. A
  * pending SIGTERM or SIGINT ends the wait with ERR_STOPPED. */
-int node_listen_for_old_cluster(struct node *n);
+enum err node_listen_for_old_cluster(struct node *n);
 /* Returns a hello for no particular member, which only tests a link. */
 struct hello node_probe_hello(struct node *n);
 /* Starts the task that asks each server in -cluster or -join which cluster that server belongs to
@@ -204,14 +204,14 @@ unsigned node_bootstrap_size(const struct options *o, const struct identity *sel
  * that records the cluster's ID is written last, so a crash in between leaves `d` without a
  * cluster. This server is the only voter. The peer addresses in `absent`, HOST:PORT[,...], become
  * unstarted members, as do the other servers in raftexample's --cluster (base/profile.h). */
-int node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why);
+enum err node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why);
 /* Records on disk that `cluster` has accepted this server with the configuration entry `index`, and
  * then connects to the cluster's members. */
-int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
+enum err node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
 /* A cluster that was restored from a backup must require the kind of client credentials that the
  * backup's cluster required. This function saves that requirement, `mode`, in the data directory.
  * Servers that join through this server inherit the requirement. */
-int node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why);
+enum err node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why);
 
 /* Sets the cluster secret (-secret) for new peer connections. Existing connections stay open. Call
  * it only for a node that was opened with a secret. */
@@ -268,9 +268,9 @@ void node_pause(struct node *n, struct shared *s, raft_time until);
  * node_unlock tries again to start the thread.
  *
  * task_start (task.c) starts the thread of a task in the state TASK_NEW. */
-int task_start(struct task *r);
+enum err task_start(struct task *r);
 /* Starts another receiver if every running receiver has a connection, so that one is free to accept
  * the next connection (receiver.c). */
-int receivers_keep_one_idle(struct node *n);
+enum err receivers_keep_one_idle(struct node *n);
 
 #endif

@@ -92,7 +92,7 @@ static void count_link(struct shared *s, raft_id from)
 
 /* Answers a hello. 0: *idle_ms is how long the link may be idle. ERR_REFUSED: the refusal was
  * sent. */
-static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
+static enum err greet(struct receiver *r, int timeout_ms, int *idle_ms)
 {
     const struct hello *hello = &r->hello;
     struct shared *s = node_lock(r->node);
@@ -103,7 +103,7 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
     /* An authenticated peer is trusted. A member that has just joined has no configuration yet and
      * trusts all. */
     bool trusted = known || shared_authenticates_peers(s) || s->membership.latest.count == 0;
-    int err = is_duplicate(old, s, hello, &refusal) ? ERR_REFUSED : deliver_hello(s, hello, &welcome, &refusal);
+    enum err err = is_duplicate(old, s, hello, &refusal) ? ERR_REFUSED : deliver_hello(s, hello, &welcome, &refusal);
 
     if (err == 0 && !trusted && !admit_non_member(r, s)) {
         refusal = (struct refusal){.reason = REFUSAL_NOT_READY, .text = "busy with other servers that are not members"};
@@ -139,7 +139,7 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
 }
 
 /* A short frame that concerns only what the lock guards. */
-static int deliver_short_frame(struct shared *s, const struct hello *h, enum frame_type type, struct view payload)
+static enum err deliver_short_frame(struct shared *s, const struct hello *h, enum frame_type type, struct view payload)
 {
     struct chunk_taken response;
     struct hash_report report;
@@ -176,7 +176,7 @@ static bool may_forward(const struct shared *s, const struct receiver *r)
 }
 
 /* Requests that do not fit into the inbox time out. */
-static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_type type)
+static enum err deliver_forwarded(struct shared *s, struct receiver *r, enum frame_type type)
 {
     if (!may_forward(s, r) || r->forwarded.overflow)
         return ERR_MALFORMED;
@@ -187,9 +187,9 @@ static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_ty
     return 0;
 }
 
-static int deliver_survey(struct shared *s, struct receiver *r, enum frame_type type, struct view payload)
+static enum err deliver_survey(struct shared *s, struct receiver *r, enum frame_type type, struct view payload)
 {
-    const int err = surveys_receive(s, r->hello.from, type, payload);
+    const enum err err = surveys_receive(s, r->hello.from, type, payload);
 
     if (err == 0 && type == FRAME_SURVEY) {
         atomic_store(&r->node->is_surveyed, true);
@@ -219,7 +219,7 @@ struct decoding {
     struct bytes *pieces;
     struct view append;
     struct incoming *in;
-    int err;
+    enum err err;
     sem_t ended;
 };
 
@@ -241,7 +241,7 @@ static bool ends_within(struct decoding *d, raft_time ms)
 
 /* To decode a long entry may take more than an election timeout, and the leader's heartbeats wait
  * behind it. So another thread decodes, and this one reports contact meanwhile. */
-static int decode_long_append(struct receiver *r, struct view append, struct incoming *in)
+static enum err decode_long_append(struct receiver *r, struct view append, struct incoming *in)
 {
     struct decoding d = {.pieces = &r->entry_pieces, .append = append, .in = in};
     pthread_t thread;
@@ -268,7 +268,7 @@ static void note_frame(struct shared *s, struct receiver *r, enum frame_type typ
 }
 
 /* Receives and delivers one frame. Large ones are decoded, and written, without the lock. */
-static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
+static enum err receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
 {
     enum frame_type type = FRAME_MESSAGE;
     struct view payload = {NULL, 0};
@@ -332,23 +332,24 @@ static void log_rejection(const struct pending_connection *c, const char *reason
                 c->from.address, reason);
 }
 
-static int read_hello(struct receiver *r, const struct pending_connection *c, int timeout_ms)
+static enum err read_hello(struct receiver *r, const struct pending_connection *c, int timeout_ms)
 {
     struct why why = {};
 
     if (c->tls == NULL)
         return link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &r->hello);
-    const int err = link_accept_tls(r->link, c->fd, c->tls, timeout_ms, &r->hello, &why);
+    const enum err err = link_accept_tls(r->link, c->fd, c->tls, timeout_ms, &r->hello, &why);
     if (err == ERR_PERMISSION)
         log_rejection(c, why.text);
     return err;
 }
 
 /* Serves a connection without the lock, and returns why it has ended. */
-static int serve(struct receiver *r, const struct pending_connection *c)
+static enum err serve(struct receiver *r, const struct pending_connection *c)
 {
     const struct options *o = &r->node->options;
-    int timeout_ms = (int)o->election_ms, idle_ms = 0, err;
+    int timeout_ms = (int)o->election_ms, idle_ms = 0;
+    enum err err;
     struct incoming *in = NULL;
 
     if (c->speaks_http) {
@@ -383,7 +384,7 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     struct shared *s = node_lock(n);
     /* Clients that speak HTTP here are joining servers, or clients that have the wrong port. */
     bool admitted = !s->lifecycle.stopping && (!c->speaks_http || admit_non_member(r, s));
-    int err = 0;
+    enum err err = 0;
 
     r->link = link;
     n->receivers_busy++;
@@ -425,7 +426,7 @@ static void *receiver_run(void *arg)
 {
     struct receiver *r = arg;
     struct pending_connection connection;
-    int err = 0;
+    enum err err = 0;
 
     /* Without descriptors the listener does not notice a stop. */
     while (err != ERR_CLOSED && !atomic_load(&r->node->stopping)) {
@@ -442,10 +443,10 @@ static void *receiver_run(void *arg)
     return NULL;
 }
 
-int receivers_keep_one_idle(struct node *n)
+enum err receivers_keep_one_idle(struct node *n)
 {
     struct receiver *r = NULL;
-    int err = 0;
+    enum err err = 0;
 
     if (n->receivers_busy < n->receiver_count || n->receiver_count == NODE_RECEIVERS)
         return 0;

@@ -151,7 +151,7 @@ static void run_inputs(struct replay *p, struct recording_reader *r)
 {
     static struct recording_input decoded;
     const struct raft_input *in = &decoded.input;
-    int err = 0;
+    enum err err = 0;
 
     while (p->raft != NULL) {
         err = recording_next(r, &decoded);
@@ -277,13 +277,13 @@ void replay_run(struct replay *p, struct view recording)
         printf("(the last %zu bytes are not a complete block: a crash or a full disk truncated it)\n", rest.size);
 }
 
-int replay_run_file(struct replay *p, const char *path, struct why *why)
+enum err replay_run_file(struct replay *p, const char *path, struct why *why)
 {
     FILE *file = fopen(path, "re");
     struct stat st;
     const bool opened = file != NULL && fstat(fileno(file), &st) == 0;
     struct bytes all = {.limit = opened ? (size_t)st.st_size : 0};
-    int err = 0;
+    enum err err = 0;
 
     if (opened && all.limit > 0)
         all.size = fread(bytes_reserve(&all, all.limit), 1, all.limit, file);

@@ -40,7 +40,7 @@ struct replay {
 
 /* Replays all inputs in `recording`. A later call may continue with the data that follows. */
 void replay_run(struct replay *p, struct view recording);
-int replay_run_file(struct replay *p, const char *path, struct why *why);
+enum err replay_run_file(struct replay *p, const char *path, struct why *why);
 /* Returns the hash of the replayed core's state, or 0 if `raft` is still NULL. */
 uint64_t replay_hash(const struct replay *p);
 void replay_clear(struct replay *p); /* frees the current state */

@@ -22,12 +22,12 @@
 
 /* The store's configuration is the newest one applied. Of those in the log only the last two
  * matter: the latest, and the committed one before it. */
-static int restore_configs(struct shared *s, struct log_store *log, const struct log_state *state, struct why *why)
+static enum err restore_configs(struct shared *s, struct log_store *log, const struct log_state *state, struct why *why)
 {
     for (unsigned i = state->config_count > 2 ? state->config_count - 2 : 0; i < state->config_count; i++) {
         struct members members;
         struct raft_config config;
-        int err;
+        enum err err;
 
         if (state->configs[i] <= s->membership.latest_index)
             continue; /* applied: the store has it */
@@ -41,11 +41,11 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
     return 0;
 }
 
-static int recover_bump(struct shared *s, struct log_store *log, const struct log_state *state, raft_index applied,
-                        struct why *why)
+static enum err recover_bump(struct shared *s, struct log_store *log, const struct log_state *state, raft_index applied,
+                             struct why *why)
 {
     struct entry *e = NULL;
-    const int err = log_read_bump(log, applied, state->last, &e, why);
+    const enum err err = log_read_bump(log, applied, state->last, &e, why);
 
     if (e == NULL)
         return err;
@@ -57,12 +57,12 @@ static int recover_bump(struct shared *s, struct log_store *log, const struct lo
 /* A crash came after a snapshot or a revision bump moved the store, before the log was reset to
  * follow it. Nothing was acknowledged in between that the store lacks; it must be as durable as the
  * log's new beginning first. */
-int start_reset_log(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
+enum err start_reset_log(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
 {
     struct log_write write = {
         .hard = state->hard, .reset = true, .base = pos, .first = pos.index + 1, .last = pos.index};
     raft_index settled = 0;
-    int err = kv_store_sync(kv, &settled);
+    enum err err = kv_store_sync(kv, &settled);
 
     if (err == 0)
         err = log_store_write(log, &write);
@@ -72,8 +72,8 @@ int start_reset_log(struct log_store *log, struct kv_store *kv, struct raft_pos 
 /* Starts with a quarantined store. If the log goes back to the beginning, it rebuilds a store that
  * was set aside. Else there is no store, and nothing is applied until a leader sends a snapshot;
  * entries that the log has lost were applied once, so they were committed. */
-static int recover_quarantined(struct shared *s, struct kv_store *kv, const struct log_state *log,
-                               struct kv_position *p)
+static enum err recover_quarantined(struct shared *s, struct kv_store *kv, const struct log_state *log,
+                                    struct kv_position *p)
 {
     if (!log_holds(log, p->applied)) {
         s->integrity.empty = true;
@@ -89,7 +89,7 @@ static int recover_quarantined(struct shared *s, struct kv_store *kv, const stru
 }
 
 /* The log must have the entry at which the store is, to go on from there. */
-static int refuse_stores(const struct log_state *log, struct raft_pos applied, struct why *why)
+static enum err refuse_stores(const struct log_state *log, struct raft_pos applied, struct why *why)
 {
     unsigned long long first = log->base.index + 1, last = log->last;
 
@@ -105,9 +105,9 @@ static int refuse_stores(const struct log_state *log, struct raft_pos applied, s
                    (unsigned long long)applied.index, first, last);
 }
 
-static int recover_users(struct shared *s, struct kv_store *kv, struct why *why)
+static enum err recover_users(struct shared *s, struct kv_store *kv, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (s->integrity.empty) /* nothing is known until a snapshot comes */
         return 0;
@@ -122,7 +122,8 @@ static int recover_users(struct shared *s, struct kv_store *kv, struct why *why)
 /* Makes up for a deferred commit that a crash prevented (tasks/commit_policy.h). Stale reads and
  * backups would otherwise lack acknowledged writes until there is a quorum. A store that lacks more
  * than that is left to the applier, which also handles a full disk and corruption. */
-static int apply_deferred(struct log_store *log, struct kv_store *kv, struct kv_position *position, struct why *why)
+static enum err apply_deferred(struct log_store *log, struct kv_store *kv, struct kv_position *position,
+                               struct why *why)
 {
     struct log_state state;
 
@@ -139,16 +140,16 @@ static int apply_deferred(struct log_store *log, struct kv_store *kv, struct kv_
     const uint64_t max_deferred_entries = COMMIT_DEFERRED_BYTES / COMMIT_PAGE_BYTES;
     if (deferred.last > position->applied.index + max_deferred_entries)
         return 0;
-    const int err = log_apply(&deferred, position, why);
+    const enum err err = log_apply(&deferred, position, why);
     return err == ERR_IO ? err : 0;
 }
 
-static int restore(struct shared *s, struct log_store *log, struct kv_store *kv, struct kv_position *position,
-                   raft_time now, struct why *why)
+static enum err restore(struct shared *s, struct log_store *log, struct kv_store *kv, struct kv_position *position,
+                        raft_time now, struct why *why)
 {
     struct log_state state;
     struct raft_config config;
-    int err = kv_store_position(kv, position);
+    enum err err = kv_store_position(kv, position);
 
     if (err == 0)
         err = log_store_state(log, &state);
@@ -197,12 +198,12 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     return 0;
 }
 
-int shared_recover(struct shared *s, const struct options *o, const struct identity *self, uint64_t seed,
-                   struct log_store *log, struct kv_store *kv, raft_time now, struct why *why)
+enum err shared_recover(struct shared *s, const struct options *o, const struct identity *self, uint64_t seed,
+                        struct log_store *log, struct kv_store *kv, raft_time now, struct why *why)
 {
     struct kv_position *position = xmalloc(sizeof *position);
     uint64_t page = 0;
-    int err = 0;
+    enum err err = 0;
 
     memset(s, 0, sizeof *s);
     s->self.id = self->id;

@@ -326,9 +326,9 @@ static void *task_run(void *arg)
     return NULL;
 }
 
-int task_start(struct task *r)
+enum err task_start(struct task *r)
 {
-    int err = 0;
+    enum err err = 0;
 
     CHECK(r->state == TASK_NEW);
     err = thread_start(&r->thread, r->ops->name, NODE_STACK_BYTES, task_run, r);

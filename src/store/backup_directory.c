@@ -26,7 +26,7 @@
 
 /* ---- names and lists ---- */
 
-int backup_directory_check_path(const char *directory, struct why *why)
+enum err backup_directory_check_path(const char *directory, struct why *why)
 {
     const char *after_scheme = directory + strcspn(directory, ":/");
     struct stat st;
@@ -71,7 +71,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp(backup_name_format(&one->name).text, backup_name_format(&other->name).text);
 }
 
-int backup_directory_list(const char *directory, struct backup_files *out, struct why *why)
+enum err backup_directory_list(const char *directory, struct backup_files *out, struct why *why)
 {
     struct bytes files = {.limit = BYTES_NO_LIMIT};
     DIR *dir = opendir(directory);
@@ -89,9 +89,9 @@ int backup_directory_list(const char *directory, struct backup_files *out, struc
     return 0;
 }
 
-int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why)
+enum err backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why)
 {
-    const int err = backup_directory_list(f->path, out, why);
+    const enum err err = backup_directory_list(f->path, out, why);
     size_t own = 0;
 
     if (err != 0)
@@ -104,10 +104,10 @@ int backup_directory_list_own(const struct backup_directory *f, struct backup_fi
     return 0;
 }
 
-int backup_directory_prepare(const struct backup_directory *f, struct why *why)
+enum err backup_directory_prepare(const struct backup_directory *f, struct why *why)
 {
     const struct path draft = hidden_path(f, "draft");
-    int err = backup_directory_check_path(f->path, why);
+    enum err err = backup_directory_check_path(f->path, why);
 
     if (err == 0)
         err = dir_make_with_parents(f->path, why);
@@ -123,10 +123,10 @@ struct content {
     uint64_t hash; /* of records and configuration */
 };
 
-static int read_content(const char *path, const atomic_bool *cancel, struct content *out, struct why *why)
+static enum err read_content(const char *path, const atomic_bool *cancel, struct content *out, struct why *why)
 {
     struct dump_file *file = dump_file_new(path);
-    int err = file_explain(why, dump_file_open(file, NULL), "read", path);
+    enum err err = file_explain(why, dump_file_open(file, NULL), "read", path);
     struct reader *r = dump_file_reader(file);
     struct record record;
     bool has_more = false;
@@ -209,7 +209,7 @@ static uint64_t reserve_for(const struct backup_directory *f, const struct backu
     return DUMP_FILE_RESERVE + BACKUP_STORE_COPIES * used + to_grow;
 }
 
-static int explain_no_space(const struct backup_directory *f, uint64_t reserve, struct why *why)
+static enum err explain_no_space(const struct backup_directory *f, uint64_t reserve, struct why *why)
 {
     if (reserve == DUMP_FILE_RESERVE)
         return why_set(why, ERR_NO_SPACE, "there is no space for a backup in %s", f->path);
@@ -219,12 +219,12 @@ static int explain_no_space(const struct backup_directory *f, uint64_t reserve, 
                    f->path, reserve >> 20);
 }
 
-static int write_draft(const struct backup_directory *f, const struct backup_order *order, struct dump_file *draft,
-                       struct why *why)
+static enum err write_draft(const struct backup_directory *f, const struct backup_order *order, struct dump_file *draft,
+                            struct why *why)
 {
     const uint64_t reserve = reserve_for(f, order);
     struct dump_id id;
-    int err = file_explain(why, dump_file_create_new(draft), "write to", f->path);
+    enum err err = file_explain(why, dump_file_create_new(draft), "write to", f->path);
 
     if (err != 0)
         return err;
@@ -256,15 +256,15 @@ static struct backup_name name_of(const struct backup_directory *f, const struct
     return name;
 }
 
-int backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
-                         struct why *why)
+enum err backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
+                              struct why *why)
 {
     const struct path path = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(path.text);
     struct content content = {};
     struct backup_name name = {};
     struct stat st;
-    int err = write_draft(f, order, draft, why);
+    enum err err = write_draft(f, order, draft, why);
 
     order->written = stat(path.text, &st) == 0 ? (uint64_t)st.st_size : 0;
     if (err == 0)
@@ -284,16 +284,16 @@ int backup_directory_add(const struct backup_directory *f, struct backup_order *
 
 /* ---- removing ---- */
 
-static int remove_expired(const struct backup_directory *f, const enum backup_rank *ranks, struct backup_files *own,
-                          struct why *why)
+static enum err remove_expired(const struct backup_directory *f, const enum backup_rank *ranks,
+                               struct backup_files *own, struct why *why)
 {
     size_t left = 0;
-    int first_err = 0;
+    enum err first_err = 0;
 
     for (size_t i = 0; i < own->count; i++) {
         if (ranks[i] == BACKUP_EXPIRED) {
             const struct path path = backup_directory_path(f->path, &own->all[i].name);
-            const int err = file_remove(path.text);
+            const enum err err = file_remove(path.text);
 
             if (err == 0)
                 continue;
@@ -306,11 +306,11 @@ static int remove_expired(const struct backup_directory *f, const enum backup_ra
     return first_err;
 }
 
-int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
-                           struct backup_files *own, struct why *why)
+enum err backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
+                                struct backup_files *own, struct why *why)
 {
     enum backup_rank *ranks = backup_retention_rank(own, rules);
-    const int err = remove_expired(f, ranks, own, why);
+    const enum err err = remove_expired(f, ranks, own, why);
 
     free(ranks);
     return err;
@@ -362,7 +362,8 @@ static uint64_t shortfall_of(const struct backup_directory *f, const struct back
 {
     struct dump_file *counter = dump_file_new_counter();
     struct dump_id id = {};
-    const int err = kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, order->auth, counter, f->cancel, &id);
+    const enum err err =
+        kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, order->auth, counter, f->cancel, &id);
     const uint64_t needed = id.size + reserve_for(f, order), available = dir_free(f->path);
 
     dump_file_free(counter);
@@ -434,12 +435,12 @@ struct backup_sent backup_directory_sent(const struct backup_directory *f)
 }
 
 /* By way of the draft, since a file that is overwritten may be a link that leads elsewhere. */
-int backup_directory_record_sent(const struct backup_directory *f, const struct backup_sent *sent, struct why *why)
+enum err backup_directory_record_sent(const struct backup_directory *f, const struct backup_sent *sent, struct why *why)
 {
     const struct path path = hidden_path(f, "sent"), fresh = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(fresh.text);
     char text[SENT_TEXT_SIZE];
-    int err = dump_file_create_new(draft);
+    enum err err = dump_file_create_new(draft);
 
     snprintf(text, sizeof text, "%" PRIu64 "\ndestination=%" PRIu64 " elsewhere=%" PRIu64 " written_ms=%" PRIu64 "\n",
              sent->serial, sent->destination, sent->elsewhere, sent->written_ms);

@@ -27,9 +27,9 @@ struct kv_store;
 /* Returns ERR_INVALID if `directory` is a URL instead of a path. The exception is a URL that names
  * an existing local directory: release 0.4.0 treated a URL as a path, and created such
  * directories. */
-int backup_directory_check_path(const char *directory, struct why *why);
+enum err backup_directory_check_path(const char *directory, struct why *why);
 /* Lists the backups that are regular files, sorted by name. A missing directory has none. */
-int backup_directory_list(const char *directory, struct backup_files *out, struct why *why);
+enum err backup_directory_list(const char *directory, struct backup_files *out, struct why *why);
 struct path backup_directory_path(const char *directory, const struct backup_name *name);
 
 /* ---- the backups of one member ---- */
@@ -42,9 +42,9 @@ struct backup_directory {
 };
 
 /* Creates the directory if needed, and removes any unfinished backup that a crash has left. */
-int backup_directory_prepare(const struct backup_directory *f, struct why *why);
+enum err backup_directory_prepare(const struct backup_directory *f, struct why *why);
 /* Lists this member's backups by the age of their data, oldest first. */
-int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why);
+enum err backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why);
 /* Returns whether the backup contains keys or users. */
 bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name);
 /* Returns whether a new backup would be the same as the existing backup `name`. That is the case if
@@ -70,12 +70,12 @@ struct backup_order {
  * would, and only then gives it its final name. If the directory is on the same disk as DATADIR,
  * the function returns ERR_NO_SPACE instead of using space that the log and the store may need.
  * ERR_CORRUPT means that the store is corrupt. An error leaves no draft. */
-int backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
-                         struct why *why);
+enum err backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
+                              struct why *why);
 
 /* Removes the expired backups from the directory and from *own. */
-int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
-                           struct backup_files *own, struct why *why);
+enum err backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
+                                struct backup_files *own, struct why *why);
 /* To be called after a backup was added although the store may be unchanged. If the two backups
  * before it have the same content, removes the later of them from the directory and from *own. So
  * any number of such backups takes only one place in the retention. */
@@ -99,6 +99,7 @@ struct backup_sent {
 };
 /* If the file is lost, all fields are 0, which causes the backups to be uploaded again. */
 struct backup_sent backup_directory_sent(const struct backup_directory *f);
-int backup_directory_record_sent(const struct backup_directory *f, const struct backup_sent *sent, struct why *why);
+enum err backup_directory_record_sent(const struct backup_directory *f, const struct backup_sent *sent,
+                                      struct why *why);
 
 #endif

@@ -45,11 +45,11 @@ static const char *const file_names[DATADIR_PATHS] = {
 /* ---- the directory ---- */
 
 /* Calls `visit` for each name in the directory, until one call fails. */
-static int each_name(const char *path, int (*visit)(const char *path, const char *name, struct why *why),
-                     struct why *why)
+static enum err each_name(const char *path, enum err (*visit)(const char *path, const char *name, struct why *why),
+                          struct why *why)
 {
     DIR *dir = opendir(path);
-    int err = 0;
+    enum err err = 0;
 
     if (dir == NULL)
         return file_failed(why, "read", path);
@@ -83,7 +83,7 @@ bool datadir_owns_name(const char *name)
     return false;
 }
 
-static int refuse_any(const char *path, const char *name, struct why *why)
+static enum err refuse_any(const char *path, const char *name, struct why *why)
 {
     if (datadir_is_name_of_file_system(name))
         return 0;
@@ -98,7 +98,7 @@ static bool holds_no_data(const char *name)
 }
 
 /* "log" and "kv" are made after the identity: where they exist without one, it was lost. */
-static int refuse_foreign(const char *path, const char *name, struct why *why)
+static enum err refuse_foreign(const char *path, const char *name, struct why *why)
 {
     if (strcmp(name, "log") == 0 || strcmp(name, "kv") == 0)
         return why_set(
@@ -115,7 +115,7 @@ static int refuse_foreign(const char *path, const char *name, struct why *why)
     return 0;
 }
 
-int datadir_check_foreign(const char *path, struct why *why)
+enum err datadir_check_foreign(const char *path, struct why *why)
 {
     const struct path identity = path_add(path, "/" IDENTITY_FILE);
     struct stat st;
@@ -129,7 +129,7 @@ int datadir_check_foreign(const char *path, struct why *why)
 
 /* ---- the lock ---- */
 
-static int why_locked(const struct datadir *d, struct why *why)
+static enum err why_locked(const struct datadir *d, struct why *why)
 {
     char owner[OWNER_SIZE] = "";
     ssize_t size = pread(d->lock, owner, sizeof owner - 1, 0);
@@ -141,7 +141,7 @@ static int why_locked(const struct datadir *d, struct why *why)
 /* Two locks, because the file "lock" can be removed while it is locked, and another one be locked
  * in its place. A directory that is not empty cannot be removed. On a file system that cannot lock
  * directories only the file protects, and datadir_check_files makes it again. */
-static int lock_directory(struct datadir *d, int how, struct why *why)
+static enum err lock_directory(struct datadir *d, int how, struct why *why)
 {
     d->directory = open(d->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (d->directory < 0)
@@ -158,7 +158,7 @@ static int lock_directory(struct datadir *d, int how, struct why *why)
 
 /* The first release of raftd looks at this lock only. `flags` are for open(2); O_RDONLY takes a
  * shared lock. */
-static int lock_file(struct datadir *d, int flags, struct why *why)
+static enum err lock_file(struct datadir *d, int flags, struct why *why)
 {
     const int how = flags == O_RDONLY ? LOCK_SH : LOCK_EX;
 
@@ -182,7 +182,7 @@ static int lock_file(struct datadir *d, int flags, struct why *why)
 /* ---- what a start removes ---- */
 
 /* Scratch files have a name only between two system calls (dump_file_create_nameless). */
-static int remove_scratch(const char *path, const char *name, struct why *why)
+static enum err remove_scratch(const char *path, const char *name, struct why *why)
 {
     if (strncmp(name, SCRATCH_FILE ".", strlen(SCRATCH_FILE ".")) != 0 || strcmp(name, DATADIR_MARKER_ID) == 0)
         return 0;
@@ -191,17 +191,17 @@ static int remove_scratch(const char *path, const char *name, struct why *why)
     return 0;
 }
 
-static int remove_file(const struct datadir *d, enum datadir_path which, struct why *why)
+static enum err remove_file(const struct datadir *d, enum datadir_path which, struct why *why)
 {
     return file_explain(why, file_remove(d->paths[which]), "remove", d->paths[which]);
 }
 
 /* Removes outgoing snapshots, which are of no use after a restart. An incoming one is kept, because
  * its transfer can be continued (server/incoming.h), unless the directory is being wiped. */
-static int remove_dumps(const struct datadir *d, struct why *why)
+static enum err remove_dumps(const struct datadir *d, struct why *why)
 {
     const char *kv = d->paths[DATADIR_KV];
-    int err = file_explain(why, env_remove(path_add(kv, ENV_SHADOW).text), "remove an incomplete copy of", kv);
+    enum err err = file_explain(why, env_remove(path_add(kv, ENV_SHADOW).text), "remove an incomplete copy of", kv);
 
     if (err == 0)
         err = remove_file(d, DATADIR_DUMP, why);
@@ -215,9 +215,9 @@ static int remove_dumps(const struct datadir *d, struct why *why)
 }
 
 /* Removes log and store as "wipe=1" demands, then clears that line. */
-static int finish_wipe(struct datadir *d, struct why *why)
+static enum err finish_wipe(struct datadir *d, struct why *why)
 {
-    int err = file_explain(why, env_remove(d->paths[DATADIR_LOG]), "remove", d->paths[DATADIR_LOG]);
+    enum err err = file_explain(why, env_remove(d->paths[DATADIR_LOG]), "remove", d->paths[DATADIR_LOG]);
 
     if (err == 0)
         err = file_explain(why, kv_store_remove(d->paths[DATADIR_KV]), "remove", d->paths[DATADIR_KV]);
@@ -233,13 +233,13 @@ static int finish_wipe(struct datadir *d, struct why *why)
 /* The previous process may have been killed between a write or rename and its flush. This process
  * would act on that change, for example by resetting the log to an installed snapshot, and a power
  * failure would then undo the change. The log flushes its own files when it is opened. */
-static int flush_inherited_files(const struct datadir *d, struct why *why)
+static enum err flush_inherited_files(const struct datadir *d, struct why *why)
 {
     static const char *const names[] = {("/" IDENTITY_FILE), ("/kv" ENV_DATA), "/kv.doubt", "/kv", "/log", ""};
 
     for (unsigned i = 0; i < countof(names); i++) {
         const struct path path = path_add(d->path, names[i]);
-        const int err = file_sync(path.text);
+        const enum err err = file_sync(path.text);
 
         /* The code that opens a file reports it if it is missing or inaccessible. */
         if (err != 0 && err != ERR_NOT_FOUND && err != ERR_PERMISSION)
@@ -250,11 +250,11 @@ static int flush_inherited_files(const struct datadir *d, struct why *why)
 }
 
 /* Each of the next three functions locks the directory for one purpose. */
-typedef int enter_function(struct datadir *d, struct why *why);
+typedef enum err enter_function(struct datadir *d, struct why *why);
 
-static int enter_to_serve(struct datadir *d, struct why *why)
+static enum err enter_to_serve(struct datadir *d, struct why *why)
 {
-    int err = dir_make_with_parents(d->path, why);
+    enum err err = dir_make_with_parents(d->path, why);
 
     if (err == 0)
         err = lock_directory(d, LOCK_EX, why);
@@ -277,10 +277,10 @@ static int enter_to_serve(struct datadir *d, struct why *why)
     return remove_dumps(d, why);
 }
 
-static int enter_to_fill(struct datadir *d, struct why *why)
+static enum err enter_to_fill(struct datadir *d, struct why *why)
 {
     struct stat st;
-    int err;
+    enum err err;
 
     d->made = stat(d->path, &st) != 0;
     err = dir_make_with_parents(d->path, why);
@@ -293,9 +293,9 @@ static int enter_to_fill(struct datadir *d, struct why *why)
     return err;
 }
 
-static int enter_read_only(struct datadir *d, struct why *why)
+static enum err enter_read_only(struct datadir *d, struct why *why)
 {
-    int err = lock_directory(d, LOCK_SH, why);
+    enum err err = lock_directory(d, LOCK_SH, why);
 
     if (err == 0)
         err = lock_file(d, O_RDONLY, why);
@@ -307,7 +307,7 @@ static int enter_read_only(struct datadir *d, struct why *why)
     return err;
 }
 
-static int make_paths(struct datadir *d, const char *path, struct why *why)
+static enum err make_paths(struct datadir *d, const char *path, struct why *why)
 {
     snprintf(d->path, sizeof d->path, "%s", path);
     for (unsigned i = 0; i < DATADIR_PATHS; i++)
@@ -316,10 +316,11 @@ static int make_paths(struct datadir *d, const char *path, struct why *why)
     return 0;
 }
 
-static int open_with(enter_function *enter, const char *path, const char *owner, struct datadir **out, struct why *why)
+static enum err open_with(enter_function *enter, const char *path, const char *owner, struct datadir **out,
+                          struct why *why)
 {
     struct datadir *d = xcalloc(1, sizeof *d);
-    int err = make_paths(d, path, why);
+    enum err err = make_paths(d, path, why);
 
     snprintf(d->owner, sizeof d->owner, "raftd with process id %ld, serving %.99s\n", (long)getpid(), owner);
     d->directory = -1;
@@ -333,17 +334,17 @@ static int open_with(enter_function *enter, const char *path, const char *owner,
     return err;
 }
 
-int datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why)
+enum err datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why)
 {
     return open_with(enter_to_serve, path, owner, out, why);
 }
 
-int datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why)
+enum err datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why)
 {
     return open_with(enter_to_fill, path, owner, out, why);
 }
 
-int datadir_open_read_only(const char *path, struct datadir **out, struct why *why)
+enum err datadir_open_read_only(const char *path, struct datadir **out, struct why *why)
 {
     return open_with(enter_read_only, path, "", out, why);
 }
@@ -377,7 +378,7 @@ const char *datadir_path(const struct datadir *d, enum datadir_path which)
 
 /* ---- files that must stay ---- */
 
-int datadir_check_log(const struct datadir *d, struct why *why)
+enum err datadir_check_log(const struct datadir *d, struct why *why)
 {
     const struct path file = path_add(d->paths[DATADIR_LOG], ENV_DATA);
     struct stat st;
@@ -407,11 +408,11 @@ static bool is_gone(int directory, const char *path, struct stat *known)
 
 /* A missing lock file may be the first file that "rm -r" has deleted, so it is created again only
  * after a delay, unless it is the only lock. */
-static int retake_lock_file(struct datadir *d, struct why *why)
+static enum err retake_lock_file(struct datadir *d, struct why *why)
 {
     const bool waits = d->has_directory_lock && d->checks_without_lock++ < DATADIR_LOCK_DELAY_CHECKS;
     int old = d->lock;
-    int err = lock_file(d, waits ? O_RDWR : O_RDWR | O_CREAT, why);
+    enum err err = lock_file(d, waits ? O_RDWR : O_RDWR | O_CREAT, why);
 
     if (err != 0 && err != ERR_LOCKED) { /* no file, or a full disk: the next check tries again */
         if (d->lock >= 0)
@@ -461,7 +462,7 @@ void datadir_require_marker(struct datadir *d, const char *path)
     (void)is_gone(AT_FDCWD, d->marker, &d->marker_status);
 }
 
-int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
+enum err datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
 {
     const char *gone = find_gone(d, store_is_replaced);
     struct stat lock = {};
@@ -483,13 +484,13 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
     return 0;
 }
 
-int datadir_record_seen_cluster(struct datadir *d, struct why *why)
+enum err datadir_record_seen_cluster(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
     CHECK(identity_state(&next) == IDENTITY_BLANK);
     next.has_seen_cluster = true;
-    const int err = datadir_check_files(d, false, why); /* an operator may have put the data back */
+    const enum err err = datadir_check_files(d, false, why); /* an operator may have put the data back */
     return err != 0 ? err : datadir_save(d, &next, why);
 }
 
@@ -526,11 +527,11 @@ void datadir_close(struct datadir *d)
 
 /* ---- a new identity ---- */
 
-int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why)
+enum err datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why)
 {
     CHECK(fresh->cluster == 0); /* without log and store a member is in no cluster */
     if (is_replaced(d))
         return why_set(why, ERR_IO, "%s was replaced while raftd was starting: start it again", d->path);
-    const int err = datadir_write_identity(d, fresh, DATA_IS_WIPED, why);
+    const enum err err = datadir_write_identity(d, fresh, DATA_IS_WIPED, why);
     return err == 0 ? finish_wipe(d, why) : err;
 }

@@ -100,19 +100,19 @@ struct datadir;
  * names the process that holds the lock, if it is known. ERR_FORMAT means that the directory
  * contains unrelated files, or has a newer format, in which case *why gives both format numbers.
  * The other errors are ERR_PERMISSION, ERR_NO_SPACE and ERR_IO. */
-int datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why);
+enum err datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why);
 /* Opens a directory like datadir_open, for the caller to fill. Returns ERR_EXISTS unless the
  * directory is missing or empty. The directory has no identity until the caller calls datadir_save.
  * raftd refuses to start from a log or store without an identity, so it never starts from a
  * directory that a crash has left half-filled. */
-int datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why);
+enum err datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why);
 /* Opens the directory read-only: it creates and removes nothing, and completes no interrupted
  * operation. Returns ERR_CORRUPT or ERR_FORMAT if the identity is unusable, ERR_NOT_FOUND if there
  * is no data directory, and ERR_LOCKED as for datadir_open. */
-int datadir_open_read_only(const char *path, struct datadir **out, struct why *why);
+enum err datadir_open_read_only(const char *path, struct datadir **out, struct why *why);
 /* Returns ERR_FORMAT if the directory has no identity file, but contains files other than those
  * that raftd creates before it writes the identity. */
-int datadir_check_foreign(const char *path, struct why *why);
+enum err datadir_check_foreign(const char *path, struct why *why);
 /* Returns whether raftd creates a file or directory of this name in a data directory. */
 bool datadir_owns_name(const char *name);
 /* Removes everything that was created since datadir_create, as far as possible, and closes `d`. */
@@ -139,7 +139,7 @@ const char *datadir_path(const struct datadir *d, enum datadir_path which);
 /* Returns ERR_CORRUPT if the directory belongs to a member but has no log. With an empty log, the
  * member could vote twice in a term, and would have forgotten entries that it acknowledged [paper
  * 5.1, figure 2: persistent state]. Call it before log_store_open, which creates a missing log. */
-int datadir_check_log(const struct datadir *d, struct why *why);
+enum err datadir_check_log(const struct datadir *d, struct why *why);
 /* Makes datadir_check_files also check that the file `path` stays in place. That file is the marker
  * in etcd's directory (see DATADIR_MARKER_ID). An empty `path` adds no check. */
 void datadir_require_marker(struct datadir *d, const char *path);
@@ -148,31 +148,31 @@ void datadir_require_marker(struct datadir *d, const char *path);
  * `store_is_replaced`. Returns ERR_IO if the directory, identity, log or store was removed, moved
  * or replaced. It recreates a missing lock file, or returns ERR_LOCKED if another process has done
  * so first. */
-int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why);
+enum err datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why);
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
-int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-int datadir_record_seen_cluster(struct datadir *d, struct why *why); /* sets `has_seen_cluster` */
+enum err datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
+enum err datadir_record_seen_cluster(struct datadir *d, struct why *why); /* sets `has_seen_cluster` */
 /* The transitions of enum identity_state. Each is one atomic datadir_save. */
-int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why);
+enum err datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why);
 /* Takes `cluster`, `id`, `joined` and `has_etcd_data` from `given`. */
-int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why);
-int datadir_record_formed(struct datadir *d, struct why *why);
-int datadir_record_fence(struct datadir *d, struct why *why);
-int datadir_record_removal(struct datadir *d, struct why *why);
-int datadir_record_old_copy(struct datadir *d, struct why *why);
-int datadir_record_recovery(struct datadir *d, raft_index joined, struct why *why);
+enum err datadir_record_join(struct datadir *d, const struct identity *given, struct why *why);
+enum err datadir_record_formed(struct datadir *d, struct why *why);
+enum err datadir_record_fence(struct datadir *d, struct why *why);
+enum err datadir_record_removal(struct datadir *d, struct why *why);
+enum err datadir_record_old_copy(struct datadir *d, struct why *why);
+enum err datadir_record_recovery(struct datadir *d, raft_index joined, struct why *why);
 /* Copies the identity and the log durably to a new directory DATADIR/recover-TIME, and writes that
  * path to `out`. Nothing may change the identity or the log meanwhile. Returns 0, ERR_NO_SPACE or
  * ERR_IO. */
-int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why);
+enum err datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why);
 /* Copies the store into `copy`, the directory that datadir_keep_log has created, if the store needs
  * less than half of the free space. *is_kept tells whether the store was copied. */
-int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why);
+enum err datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why);
 /* Changes the owner of root's files in the directory to the user and group that own the directory.
  * Use it in commands that root may run in a service's directory. It does nothing unless the process
  * runs as root. On failure, *why names a remedy. */
-int datadir_give_to_owner(const struct datadir *d, struct why *why);
+enum err datadir_give_to_owner(const struct datadir *d, struct why *why);
 /* Returns whether root owns the files, judging by the identity file. The directory's owner proves
  * nothing: a Kubernetes volume belongs to root, and the pod's user writes to it through a group. */
 bool datadir_files_belong_to_root(const struct datadir *d);
@@ -180,6 +180,6 @@ bool datadir_files_belong_to_root(const struct datadir *d);
  * cluster or a removed member rejoins. It first saves the identity `fresh`, whose cluster must be
  * 0, with a flag for the removal. If a crash interrupts the call, the next open sees that flag and
  * completes the removal. */
-int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why);
+enum err datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why);
 
 #endif

@@ -13,13 +13,14 @@
 #include "store/limits.h"
 #include "store/lmdb/env.h"
 
-static int copy_file(const char *from, const char *to, struct why *why)
+static enum err copy_file(const char *from, const char *to, struct why *why)
 {
     static char block[DATADIR_COPY_BYTES];
     const int in = open(from, O_RDONLY | O_CLOEXEC);
     const char *failed = "write";
     uint64_t at = 0;
-    int out, err;
+    int out;
+    enum err err;
 
     if (in < 0)
         return file_failed(why, "open", from);
@@ -43,7 +44,7 @@ static int copy_file(const char *from, const char *to, struct why *why)
     return file_explain(why, err, failed, to);
 }
 
-static int copy_part(const struct datadir *d, const char *copy, const char *part, struct why *why)
+static enum err copy_part(const struct datadir *d, const char *copy, const char *part, struct why *why)
 {
     return copy_file(path_add(d->path, part).text, path_add(copy, part).text, why);
 }
@@ -60,12 +61,12 @@ static bool store_fits(const struct datadir *d, const char *copy)
 }
 
 /* After the present time, or the next second of which there is no copy. */
-static int name_copy(const struct datadir *d, char *out, size_t size)
+static enum err name_copy(const struct datadir *d, char *out, size_t size)
 {
     for (time_t when = time(NULL);; when++) {
         char name[48];
         struct tm utc;
-        int err = 0;
+        enum err err = 0;
 
         strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", gmtime_r(&when, &utc));
         err = path_join(out, size, d->path, name);
@@ -74,10 +75,10 @@ static int name_copy(const struct datadir *d, char *out, size_t size)
     }
 }
 
-static int copy_log(const struct datadir *d, const char *copy, struct why *why)
+static enum err copy_log(const struct datadir *d, const char *copy, struct why *why)
 {
     const struct path log = path_add(copy, "/log");
-    int err;
+    enum err err;
 
     if (mkdir(log.text, 0700) != 0)
         return file_failed(why, "make", log.text);
@@ -93,9 +94,9 @@ static int copy_log(const struct datadir *d, const char *copy, struct why *why)
     return 0;
 }
 
-int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why)
+enum err datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why)
 {
-    int err;
+    enum err err;
 
     if (name_copy(d, out, size) != 0)
         return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
@@ -107,10 +108,10 @@ int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why)
     return err;
 }
 
-int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why)
+enum err datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why)
 {
     const struct path kv = path_add(copy, "/kv");
-    int err = 0;
+    enum err err = 0;
 
     *is_kept = store_fits(d, copy);
     if (!*is_kept)

@@ -84,7 +84,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     return i->name[0] == '\0' || member_name_valid(i->name);
 }
 
-int datadir_read_identity(struct datadir *d, struct why *why)
+enum err datadir_read_identity(struct datadir *d, struct why *why)
 {
     const char *file = d->paths[DATADIR_IDENTITY];
     char text[DATADIR_IDENTITY_MAX] = "", end;
@@ -106,13 +106,14 @@ int datadir_read_identity(struct datadir *d, struct why *why)
     return 0;
 }
 
-int datadir_write_identity(struct datadir *d, const struct identity *identity, enum data_fate fate, struct why *why)
+enum err datadir_write_identity(struct datadir *d, const struct identity *identity, enum data_fate fate,
+                                struct why *why)
 {
     const bool wipe = fate == DATA_IS_WIPED;
     const char *fresh = d->paths[DATADIR_IDENTITY_FRESH];
     char text[DATADIR_IDENTITY_MAX];
     const size_t size = print_fields(text, identity, wipe);
-    int err;
+    enum err err;
 
     CHECK(identity->name[0] == '\0' || member_name_valid(identity->name)); /* so it is one line */
     print_checksum(text + size, text, size);
@@ -146,7 +147,7 @@ static bool changes_only_removed(const struct datadir *d, const struct identity 
 
 /* The file keeps its size, and any lines of a later release. It fits into one sector, which a disk
  * writes completely or not at all; log_journal.c relies on the same property. */
-static int overwrite_fields(const struct datadir *d, int fd, const struct identity *next)
+static enum err overwrite_fields(const struct datadir *d, int fd, const struct identity *next)
 {
     char text[DATADIR_SECTOR_BYTES + 1], fields[DATADIR_IDENTITY_MAX];
     const size_t fields_size = print_fields(fields, &d->identity, false);
@@ -167,11 +168,11 @@ static int overwrite_fields(const struct datadir *d, int fd, const struct identi
 
 /* An installer may be emptying the directory at this moment. Even a temporary file could make its
  * rmdir fail, so no directory entry is created. */
-static int save_removal(struct datadir *d, const struct identity *identity, struct why *why)
+static enum err save_removal(struct datadir *d, const struct identity *identity, struct why *why)
 {
     const char *path = d->paths[DATADIR_IDENTITY];
     const int fd = open(path, O_RDWR | O_CLOEXEC);
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0 && errno != ENOENT)
         return file_failed(why, "open", path);
@@ -183,7 +184,7 @@ static int save_removal(struct datadir *d, const struct identity *identity, stru
     return 0;
 }
 
-int datadir_save(struct datadir *d, const struct identity *identity, struct why *why)
+enum err datadir_save(struct datadir *d, const struct identity *identity, struct why *why)
 {
     if (changes_only_removed(d, identity))
         return save_removal(d, identity, why);
@@ -206,7 +207,7 @@ enum identity_state identity_state(const struct identity *i)
 }
 
 /* Asserts the valid combinations of every state but BLANK. */
-static int save_member(struct datadir *d, const struct identity *i, struct why *why)
+static enum err save_member(struct datadir *d, const struct identity *i, struct why *why)
 {
     CHECK(i->cluster != 0);
     CHECK(i->joined != 0);
@@ -221,7 +222,7 @@ static int save_member(struct datadir *d, const struct identity *i, struct why *
     return datadir_save(d, i, why);
 }
 
-int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why)
+enum err datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why)
 {
     struct identity next = d->identity;
 
@@ -233,7 +234,7 @@ int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why
     return save_member(d, &next, why);
 }
 
-int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why)
+enum err datadir_record_join(struct datadir *d, const struct identity *given, struct why *why)
 {
     struct identity next = d->identity;
 
@@ -246,7 +247,7 @@ int datadir_record_join(struct datadir *d, const struct identity *given, struct 
     return save_member(d, &next, why);
 }
 
-int datadir_record_formed(struct datadir *d, struct why *why)
+enum err datadir_record_formed(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
@@ -255,7 +256,7 @@ int datadir_record_formed(struct datadir *d, struct why *why)
     return save_member(d, &next, why);
 }
 
-int datadir_record_fence(struct datadir *d, struct why *why)
+enum err datadir_record_fence(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
@@ -263,7 +264,7 @@ int datadir_record_fence(struct datadir *d, struct why *why)
     return save_member(d, &next, why);
 }
 
-int datadir_record_removal(struct datadir *d, struct why *why)
+enum err datadir_record_removal(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
@@ -271,7 +272,7 @@ int datadir_record_removal(struct datadir *d, struct why *why)
     return save_member(d, &next, why);
 }
 
-int datadir_record_old_copy(struct datadir *d, struct why *why)
+enum err datadir_record_old_copy(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
@@ -280,7 +281,7 @@ int datadir_record_old_copy(struct datadir *d, struct why *why)
     return save_member(d, &next, why);
 }
 
-int datadir_record_recovery(struct datadir *d, raft_index joined, struct why *why)
+enum err datadir_record_recovery(struct datadir *d, raft_index joined, struct why *why)
 {
     struct identity next = {.cluster = clock_random_id(), .id = d->identity.id, .joined = joined};
 

@@ -27,9 +27,9 @@ static bool may_be_given(const struct stat *file)
     return S_ISREG(file->st_mode) && file->st_nlink == 1; /* a second name may be anywhere */
 }
 
-static int give_contents(int directory, const struct stat *top, unsigned depth);
+static enum err give_contents(int directory, const struct stat *top, unsigned depth);
 
-static int give_open_file(int fd, const struct stat *top, unsigned depth)
+static enum err give_open_file(int fd, const struct stat *top, unsigned depth)
 {
     struct stat file;
 
@@ -44,10 +44,10 @@ static int give_open_file(int fd, const struct stat *top, unsigned depth)
     return 0;
 }
 
-static int give_name(int directory, const char *name, const struct stat *top, unsigned depth)
+static enum err give_name(int directory, const char *name, const struct stat *top, unsigned depth)
 {
     const int fd = openat(directory, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    int err;
+    enum err err;
 
     if (fd < 0 && errno == ELOOP)
         return 0; /* a symbolic link */
@@ -58,11 +58,11 @@ static int give_name(int directory, const char *name, const struct stat *top, un
     return err;
 }
 
-static int give_contents(int directory, const struct stat *top, unsigned depth)
+static enum err give_contents(int directory, const struct stat *top, unsigned depth)
 {
     struct dirent **entries = NULL;
     const int count = scandirat(directory, ".", &entries, NULL, NULL);
-    int err = file_result(count);
+    enum err err = file_result(count);
 
     for (int i = 0; i < count; i++) {
         const char *name = entries[i]->d_name;
@@ -84,10 +84,10 @@ bool datadir_files_belong_to_root(const struct datadir *d)
     return identity.st_uid == ROOT;
 }
 
-int datadir_give_to_owner(const struct datadir *d, struct why *why)
+enum err datadir_give_to_owner(const struct datadir *d, struct why *why)
 {
     struct stat top;
-    int err;
+    enum err err;
 
     if (geteuid() != ROOT)
         return 0;

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
+#include "base/err.h"
 #include "store/datadir.h"
 
 #define IDENTITY_FILE "raftd"
@@ -36,12 +37,13 @@ bool datadir_is_name_of_file_system(const char *name);
 
 /* Sets d->identity and d->wipe from the identity file, which names the member and its cluster.
  * Returns ERR_NOT_FOUND, without setting *why, if there is no such file. */
-int datadir_read_identity(struct datadir *d, struct why *why);
+enum err datadir_read_identity(struct datadir *d, struct why *why);
 
 /* Whether the log and the store are to be kept or removed (wiped). The identity file records this,
  * so that the next start can complete a removal that a crash has interrupted. */
 enum data_fate { DATA_STAYS, DATA_IS_WIPED };
 /* Replaces the identity file atomically and durably. */
-int datadir_write_identity(struct datadir *d, const struct identity *identity, enum data_fate fate, struct why *why);
+enum err datadir_write_identity(struct datadir *d, const struct identity *identity, enum data_fate fate,
+                                struct why *why);
 
 #endif

@@ -63,7 +63,7 @@ static void report_progress(const struct walk *w, const char *step, uint64_t don
 static bool open_env(struct walk *w, const char *path, struct env_options o)
 {
     struct why why = {};
-    int err;
+    enum err err;
 
     o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
     o.readers = VERIFY_READERS;
@@ -74,7 +74,7 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
     if (err == 0) {
         err = env_read_begin(w->env, &w->r);
         if (err != 0)
-            why_set(&why, err, "it cannot be read: %s", err_text(err));
+            why_printf(&why, "it cannot be read: %s", err_text(err));
     }
     if (err != 0) {
         verify_error(w->v, "%s", why.text);
@@ -84,10 +84,10 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
 }
 
 /* Calls `look` for each record; 0 at the end of the table. */
-static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, const MDB_val *, const MDB_val *))
+static enum err walk(struct walk *w, unsigned table, void (*look)(struct walk *, const MDB_val *, const MDB_val *))
 {
     MDB_val key, data;
-    int err = env_count(w->env, w->r->txn, table, &w->listed);
+    enum err err = env_count(w->env, w->r->txn, table, &w->listed);
 
     w->count = 0;
     /* The count ends the walk, because a corrupt tree may have cycles. */
@@ -144,10 +144,10 @@ static void inspect_record(struct walk *w, struct view key, const MDB_val *data)
         verify_error(w->v, "record %" PRIu64 ": it is missing from the index of leases and TTLs", w->count);
 }
 
-static int walk_keys(struct walk *w)
+static enum err walk_keys(struct walk *w)
 {
     struct queue_cursor c = {.queue = &w->queue, .rows = &w->cursors.records};
-    int err = queue_cursor_seek(&c, view_of(NULL, 0), QUEUE_EXISTING);
+    enum err err = queue_cursor_seek(&c, view_of(NULL, 0), QUEUE_EXISTING);
 
     /* The count ends the walk, because a corrupt tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
@@ -165,12 +165,12 @@ static int walk_keys(struct walk *w)
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int walk_leases(struct walk *w, unsigned table)
+static enum err walk_leases(struct walk *w, unsigned table)
 {
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state, .table = table};
     const struct kv_leases leases = kv_read_leases(&t);
     struct record r = {};
-    int err = kv_leases_count(&leases, &w->leases);
+    enum err err = kv_leases_count(&leases, &w->leases);
 
     w->listed += w->leases;
     if (err == 0)
@@ -185,9 +185,9 @@ static int walk_leases(struct walk *w, unsigned table)
 }
 
 /* Of TABLE_1 or TABLE_2; 0 at their end. */
-static int walk_records(struct walk *w, unsigned table)
+static enum err walk_records(struct walk *w, unsigned table)
 {
-    int err = 0;
+    enum err err = 0;
 
     w->count = 0;
     w->sum = 0;
@@ -207,7 +207,7 @@ static int walk_records(struct walk *w, unsigned table)
 static uint64_t walk_store(struct walk *w)
 {
     const struct kv_state *s = &w->kv.state;
-    int err = walk_records(w, s->restoring.live);
+    enum err err = walk_records(w, s->restoring.live);
     const uint64_t records = w->count, keys = records - MIN(w->leases, records);
 
     if (err != 0)
@@ -228,7 +228,7 @@ static uint64_t walk_store(struct walk *w)
     return keys;
 }
 
-static int inspect_row(void *walk, const struct history_row *row, const struct record *)
+static enum err inspect_row(void *walk, const struct history_row *row, const struct record *)
 {
     struct walk *w = walk;
     const struct metadata *m = &w->kv.state.metadata;
@@ -244,14 +244,14 @@ static void walk_history(struct walk *w)
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
 
     w->last_revision = t.state.metadata.compact_revision;
-    const int err = kv_rows_visit_all(&t, inspect_row, w);
+    const enum err err = kv_rows_visit_all(&t, inspect_row, w);
     mdb_cursor_close(t.rows.cursor);
     if (err != 0)
         verify_error(w->v, "its history is corrupt, or lacks changes; it can be read up to revision %" PRIu64,
                      w->last_revision);
 }
 
-static int inspect_auth(void *census, const struct record *r)
+static enum err inspect_auth(void *census, const struct record *r)
 {
     auth_census_add(census, (enum auth_kind)r->key.data[0]);
     return 0;
@@ -270,7 +270,7 @@ static struct auth_census walk_auth(struct walk *w)
 static void inspect_store(struct walk *w, struct verify_store *out)
 {
     struct kv_position p;
-    int err = kv_read_position(&w->kv, w->r->txn, &p);
+    enum err err = kv_read_position(&w->kv, w->r->txn, &p);
 
     if (err == 0)
         err = kv_read_state(&w->kv, w->r->txn, &w->kv.state);
@@ -299,7 +299,7 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
 {
     struct walk *w = xcalloc(1, sizeof *w);
     struct kv_quarantine marker;
-    const int err = kv_quarantine_read(path, &marker);
+    const enum err err = kv_quarantine_read(path, &marker);
 
     if (err != 0 || marker.there)
         verify_error(v, "it is quarantined: %s", err != 0 ? err_text(err) : marker.reason);
@@ -356,7 +356,7 @@ static void check_run_and_config(struct walk *w, const struct entry *e, raft_ind
 static bool inspect_entry(struct walk *w, struct view in, raft_index index)
 {
     struct entry *e = NULL;
-    const int err = entry_decode(&in, &e);
+    const enum err err = entry_decode(&in, &e);
 
     if (err != 0) {
         verify_error(w->v, "entry %" PRIu64 ": %s", index,
@@ -404,7 +404,7 @@ static void inspect_log_row(struct walk *w, const MDB_val *key, const MDB_val *d
 static void walk_tables(struct walk *w, uint64_t entries)
 {
     const struct log_state *s = &w->log;
-    int err = walk(w, ENTRIES, inspect_log_row);
+    enum err err = walk(w, ENTRIES, inspect_log_row);
 
     if (err != 0)
         verify_error(w->v, "the entries cannot be read beyond %" PRIu64 ": %s", s->last, err_text(err));
@@ -418,7 +418,7 @@ static void walk_tables(struct walk *w, uint64_t entries)
 }
 
 /* Checks that a record of the journal can be applied to the log. */
-static int inspect_write(void *context, uint64_t, const struct log_write *write, struct raft_pos base)
+static enum err inspect_write(void *context, uint64_t, const struct log_write *write, struct raft_pos base)
 {
     struct walk *w = context;
     struct why why;
@@ -463,7 +463,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     s->last = s->base.index;
     walk_tables(&w, table.use.entries);
     if (table.journal.salt != 0) { /* else the log has no journal yet */
-        const int err = log_journal_replay(&journal, path, table.journal, inspect_write, &w, &why);
+        const enum err err = log_journal_replay(&journal, path, table.journal, inspect_write, &w, &why);
 
         if (err != 0 && err != ERR_STOPPED) /* inspect_write has named that error */
             verify_error(v, "%s", why.text);

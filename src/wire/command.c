@@ -331,7 +331,7 @@ struct entry *command_entry(const struct command *c)
 /* A write is decoded twice on each member. With the walk inlined, the compiler drops its encoding
  * branches and keeps the cursor in registers. */
 [[gnu::flatten]]
-int command_decode(struct view in, struct command *out)
+enum err command_decode(struct view in, struct command *out)
 {
     struct codec c = codec_decoder(in);
     struct command decoded = {};
@@ -497,7 +497,7 @@ void command_part_append_whole(struct bytes *out, const struct record *r)
     append_record(out, r, WHOLE);
 }
 
-int command_part_take(struct view *rest, struct record *out)
+enum err command_part_take(struct view *rest, struct record *out)
 {
     struct codec c = codec_decoder(*rest);
     struct record r = {};
@@ -536,7 +536,7 @@ static bool has_valid_records(const struct command *c)
     return true;
 }
 
-static int verify_contents(const struct command *c)
+static enum err verify_contents(const struct command *c)
 {
     if (has_steps(c->op) && !has_valid_steps(c))
         return ERR_MALFORMED;
@@ -549,18 +549,18 @@ static int verify_contents(const struct command *c)
     return 0;
 }
 
-int command_verify(struct view payload)
+enum err command_verify(struct view payload)
 {
     struct command c;
-    const int err = command_decode(payload, &c);
+    const enum err err = command_decode(payload, &c);
 
     return err != 0 ? err : verify_contents(&c);
 }
 
-int command_accept(struct entry *e)
+enum err command_accept(struct entry *e)
 {
     struct command c;
-    int err = command_decode(entry_payload(e), &c);
+    enum err err = command_decode(entry_payload(e), &c);
 
     if (err == 0)
         err = verify_contents(&c);

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "wire/auth/auth_change.h"
 #include "wire/entry.h"
@@ -204,13 +205,13 @@ struct command_result {
  * allocation, and copies the key and value once. */
 struct entry *command_entry(const struct command *c);
 /* Decodes a command. *out points into `in`. Returns 0 or ERR_MALFORMED. */
-int command_decode(struct view in, struct command *out);
+enum err command_decode(struct view in, struct command *out);
 /* Checks that the payload and all records in it can be decoded, so that the store can apply it.
  * Returns 0 or ERR_MALFORMED. */
-int command_verify(struct view payload);
+enum err command_verify(struct view payload);
 /* Checks an entry that was received from the leader, like command_verify. It also estimates the
  * disk space that the entry's records need, and stores the estimate in e->cost. */
-int command_accept(struct entry *e);
+enum err command_accept(struct entry *e);
 
 /* Bytes that precede each record's key in the value of a RESTORE_PART or SET_MANY. */
 #define COMMAND_PART_OVERHEAD 6u
@@ -220,7 +221,7 @@ int command_accept(struct entry *e);
  * or SET_MANY. command_part_take decodes the first record and advances *rest, or returns
  * ERR_MALFORMED. */
 void command_part_append(struct bytes *out, const struct record *r);
-int command_part_take(struct view *rest, struct record *out);
+enum err command_part_take(struct view *rest, struct record *out);
 /* Appends a record like command_part_append, but includes its creation revision and version. If a
  * record was appended without these two, command_part_take sets both to 0. */
 void command_part_append_whole(struct bytes *out, const struct record *r);

@@ -97,7 +97,7 @@ static bool header_valid(const uint8_t *header, uint32_t payload_size)
     return false;
 }
 
-int entry_decode(struct view *in, struct entry **out)
+enum err entry_decode(struct view *in, struct entry **out)
 {
     if (in->size < ENTRY_HEADER_SIZE)
         return ERR_MALFORMED;

@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "base/codec.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "wire/cost.h"
 
@@ -78,6 +79,6 @@ static inline struct view entry_payload(const struct entry *e)
 /* Decodes the entry at the front of *in, verifies its checksum, type and size, and advances *in.
  * *out is a copy with one reference. Returns ERR_MALFORMED if the input is truncated or has an
  * invalid header, and ERR_CORRUPT for a wrong checksum. */
-int entry_decode(struct view *in, struct entry **out);
+enum err entry_decode(struct view *in, struct entry **out);
 
 #endif

@@ -13,7 +13,7 @@ void entry_pieces_encode_offset(uint32_t offset, struct bytes *out)
     codec_u32(&c, &offset);
 }
 
-int entry_pieces_add(struct bytes *collected, struct view piece)
+enum err entry_pieces_add(struct bytes *collected, struct view piece)
 {
     struct codec c = codec_decoder(piece);
     uint32_t offset = 0;
@@ -28,10 +28,10 @@ int entry_pieces_add(struct bytes *collected, struct view piece)
     return 0;
 }
 
-int entry_pieces_decode_append(struct bytes *collected, struct view append, struct incoming *in)
+enum err entry_pieces_decode_append(struct bytes *collected, struct view append, struct incoming *in)
 {
     const size_t entry_size = collected->size;
-    int err = 0;
+    enum err err = 0;
 
     if (entry_size == 0)
         return ERR_NOT_FOUND;

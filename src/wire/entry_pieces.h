@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "wire/message.h"
 
 /* Appends the header of a piece, which is the piece's offset within the entry. */
@@ -18,10 +19,10 @@ void entry_pieces_encode_offset(uint32_t offset, struct bytes *out);
 
 /* Adds a piece to *collected, which holds the pieces of one connection and is initially empty.
  * Returns 0 or ERR_MALFORMED. */
-int entry_pieces_add(struct bytes *collected, struct view piece);
+enum err entry_pieces_add(struct bytes *collected, struct view piece);
 /* Decodes the payload of a FRAME_APPEND_OF_PIECES like message_decode. The message's entry is taken
  * from the pieces in *collected, and the memory of *collected is freed. Returns ERR_NOT_FOUND if a
  * piece is missing. */
-int entry_pieces_decode_append(struct bytes *collected, struct view append, struct incoming *in);
+enum err entry_pieces_decode_append(struct bytes *collected, struct view append, struct incoming *in);
 
 #endif

@@ -31,7 +31,7 @@ bool frame_has_magic(const uint8_t in[4])
     return codec_get_u32(in + AT_MAGIC) == MAGIC;
 }
 
-int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out)
+enum err frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out)
 {
     uint16_t type = codec_get_u16(in + AT_TYPE);
     uint32_t size = codec_get_u32(in + AT_SIZE);
@@ -46,7 +46,7 @@ int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, str
     return 0;
 }
 
-int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload)
+enum err frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload)
 {
     uint64_t expected = checksum(header, AT_CHECKSUM, checksum(payload.data, payload.size, 0));
 

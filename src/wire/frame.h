@@ -24,6 +24,7 @@
 
 #include "base/address.h"
 #include "base/bytes.h"
+#include "base/err.h"
 #include "base/text.h"
 #include "raft/raft.h"
 #include "wire/limits.h"
@@ -79,9 +80,9 @@ bool frame_has_magic(const uint8_t in[4]);
 /* Decodes a frame header. Returns ERR_MALFORMED for a wrong magic number or type, a size over
  * `limit`, or reserved bytes that are not 0. frame_verify checks the checksum, which needs the
  * payload. */
-int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out);
+enum err frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out);
 /* Verifies the checksum of a frame. Returns 0 or ERR_CORRUPT. */
-int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
+enum err frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
 
 /* Moves *more to the end of `queue`. A queue holds the forwarded requests and responses that are
  * waiting at one end of a connection. Returns false, and discards *more, if the queue would exceed
@@ -99,7 +100,7 @@ struct hello {
     enum profile profile; /* the sender's client API */
 };
 void hello_encode(const struct hello *in, struct bytes *out);
-int hello_decode(struct view in, struct hello *out); /* returns 0 or ERR_MALFORMED */
+enum err hello_decode(struct view in, struct hello *out); /* returns 0 or ERR_MALFORMED */
 
 struct welcome {
     uint16_t version; /* the highest protocol version that both sides support */
@@ -110,7 +111,7 @@ struct welcome {
     char leader_peer[ADDRESS_MAX]; /* that member's peer address, or "" */
 };
 void welcome_encode(const struct welcome *in, struct bytes *out);
-int welcome_decode(struct view in, struct welcome *out);
+enum err welcome_decode(struct view in, struct welcome *out);
 
 /* The options -history-time, -history-size and -max-db-size, which should be equal on all
  * members. */
@@ -145,7 +146,7 @@ struct about {
     uint64_t quotas; /* quota_list_checksum of -max-prefix-size */
 };
 void about_encode(const struct about *in, struct bytes *out);
-int about_decode(struct view in, struct about *out);
+enum err about_decode(struct view in, struct about *out);
 
 enum refusal_reason {
     REFUSAL_VERSION = 1, /* the two sides have no protocol version in common */
@@ -166,7 +167,7 @@ struct refusal {
     char text[200]; /* an explanation, which the refused server logs */
 };
 void refusal_encode(const struct refusal *in, struct bytes *out);
-int refusal_decode(struct view in, struct refusal *out);
+enum err refusal_decode(struct view in, struct refusal *out);
 
 /* A leader or candidate sends this when it connects to a member's address and finds a server of
  * another cluster there. It describes the member that was expected. The other server uses it to
@@ -183,6 +184,6 @@ struct expectation {
     uint32_t cluster_token; /* a checksum of the sender's --initial-cluster-token, or 0 */
 };
 void expectation_encode(const struct expectation *in, struct bytes *out);
-int expectation_decode(struct view in, struct expectation *out);
+enum err expectation_decode(struct view in, struct expectation *out);
 
 #endif

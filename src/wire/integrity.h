@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/raft.h"
 
 /* The version of the hash function. Hashes of different versions are not compared. */
@@ -29,7 +30,7 @@ struct hash_report {
 };
 void hash_report_encode(const struct hash_report *in, struct bytes *out);
 /* Decodes a report. Returns 0 or ERR_MALFORMED. */
-int hash_report_decode(struct view in, struct hash_report *out);
+enum err hash_report_decode(struct view in, struct hash_report *out);
 
 struct hash_mismatch {
     raft_id from, to;
@@ -39,6 +40,6 @@ struct hash_mismatch {
 };
 void hash_mismatch_encode(const struct hash_mismatch *in, struct bytes *out);
 /* Decodes a mismatch. Returns 0 or ERR_MALFORMED. */
-int hash_mismatch_decode(struct view in, struct hash_mismatch *out);
+enum err hash_mismatch_decode(struct view in, struct hash_mismatch *out);
 
 #endif

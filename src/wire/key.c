@@ -2,10 +2,10 @@
 
 #include "base/text.h"
 
-int key_decode(struct view raw, uint8_t out[COMMAND_KEY_MAX], struct view *key)
+enum err key_decode(struct view raw, uint8_t out[COMMAND_KEY_MAX], struct view *key)
 {
     size_t size = 0;
-    int err = text_percent_decode(raw, out, COMMAND_KEY_MAX, &size);
+    enum err err = text_percent_decode(raw, out, COMMAND_KEY_MAX, &size);
 
     if (err != 0)
         return err;

@@ -138,7 +138,7 @@ void members_encode(const struct members *m, unsigned format, struct bytes *out)
     }
 }
 
-static int decode(struct view in, enum gone_form form, struct members *out)
+static enum err decode(struct view in, enum gone_form form, struct members *out)
 {
     const unsigned format = members_format(in);
     struct codec c = codec_decoder(in);
@@ -167,9 +167,9 @@ static int decode(struct view in, enum gone_form form, struct members *out)
     return codec_finish_to(&c, out, &m, sizeof m);
 }
 
-int members_decode(struct view in, struct members *out)
+enum err members_decode(struct view in, struct members *out)
 {
-    int err = decode(in, GONE_PLACED, out);
+    enum err err = decode(in, GONE_PLACED, out);
 
     if (err != 0 && members_format(in) < FORMAT_PACKED)
         err = decode(in, GONE_NAMED, out);

@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "base/codec.h"
+#include "base/err.h"
 #include "base/profile.h"
 #include "base/text.h"
 #include "raft/raft.h"
@@ -73,7 +74,7 @@ void members_encode(const struct members *m, unsigned format, struct bytes *out)
 unsigned members_format(struct view encoded);
 /* Decodes a configuration of any format. Returns ERR_MALFORMED for an invalid encoding, duplicate
  * ids or names, an id that is 0 or not below 2^53, or an invalid name or address. */
-int members_decode(struct view in, struct members *out);
+enum err members_decode(struct view in, struct members *out);
 /* Returns the configuration as a finished entry (entry_finish) of type RAFT_CONFIG. */
 struct entry *members_entry(const struct members *m, unsigned format);
 void members_config(const struct members *m, struct raft_config *out);

@@ -86,7 +86,7 @@ void incoming_free(struct incoming *in)
 
 /* The core's part of a configuration entry. One without a voter is rejected: it could never commit
  * anything again, and no leader proposes it. */
-static int decode_config(struct view payload, struct raft_config **out)
+static enum err decode_config(struct view payload, struct raft_config **out)
 {
     struct members members;
 
@@ -98,11 +98,11 @@ static int decode_config(struct view payload, struct raft_config **out)
 }
 
 /* Decodes the next entry of an append from *rest. */
-static int decode_entry(struct view *rest, struct incoming *in)
+static enum err decode_entry(struct view *rest, struct incoming *in)
 {
     const struct raft_pos before = in->count == 0 ? in->message.append.prev : entry_pos(in->entries[in->count - 1]);
     struct entry *e = NULL;
-    int err = entry_decode(rest, &e);
+    enum err err = entry_decode(rest, &e);
 
     if (err != 0)
         return err;
@@ -124,10 +124,10 @@ static int decode_entry(struct view *rest, struct incoming *in)
     return err;
 }
 
-int message_decode(struct view payload, struct incoming *in)
+enum err message_decode(struct view payload, struct incoming *in)
 {
     struct codec c = codec_decoder(payload);
-    int err;
+    enum err err;
 
     incoming_clear(in);
     walk_message(&c, &in->message);

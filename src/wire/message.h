@@ -3,6 +3,7 @@
 #define WIRE_MESSAGE_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "wire/entry.h"
 
@@ -37,6 +38,6 @@ void incoming_free(struct incoming *in);
  * - an entry whose term is below the preceding entry's term, or above the message's term
  * - a configuration that does not decode
  * - an id of 2^53 or more, or a term or index of 2^62 or more */
-int message_decode(struct view payload, struct incoming *in);
+enum err message_decode(struct view payload, struct incoming *in);
 
 #endif

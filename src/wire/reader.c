@@ -132,7 +132,7 @@ bool reader_ascends(struct reader *r, struct record_name name)
     return ascends;
 }
 
-bool reader_fail(struct reader *r, int err, const char *error)
+bool reader_fail(struct reader *r, enum err err, const char *error)
 {
     if (r->err != 0)
         return false; /* the first error counts */

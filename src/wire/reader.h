@@ -26,7 +26,7 @@ struct reader {
     struct view rest;          /* bytes received but not yet consumed */
     struct bytes buffer;
 
-    int err;        /* the first error, from the source or from decoding; 0: none */
+    enum err err;   /* the first error, from the source or from decoding; 0: none */
     struct why why; /* the error's position and cause, without a full stop */
     /* The input's header. JSON Lines set only `cluster` and `position`, which may be 0. */
     struct dump_header header;
@@ -90,6 +90,6 @@ struct view reader_take(struct reader *r, size_t size);
 bool reader_ascends(struct reader *r, struct record_name name);
 /* Sets r->err, and sets r->why to `error` with the current line number or byte offset. Returns
  * false. */
-bool reader_fail(struct reader *r, int err, const char *error);
+bool reader_fail(struct reader *r, enum err err, const char *error);
 
 #endif

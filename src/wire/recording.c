@@ -257,7 +257,7 @@ struct view recording_end(struct recording_block *b)
 
 /* ---- reading ---- */
 
-int recording_find(struct view in, size_t *skipped, struct view *block)
+enum err recording_find(struct view in, size_t *skipped, struct view *block)
 {
     for (size_t i = 0; i + RECORDING_HEADER_SIZE <= in.size; i++) {
         const uint8_t *at = in.data + i;
@@ -273,7 +273,7 @@ int recording_find(struct view in, size_t *skipped, struct view *block)
     return ERR_NOT_FOUND;
 }
 
-int recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state)
+enum err recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state)
 {
     struct codec codec = codec_decoder(view_of(block.data + RECORDING_HEADER_SIZE, block.size - RECORDING_HEADER_SIZE));
     struct cursor c = {};
@@ -289,7 +289,7 @@ int recording_open(struct recording_reader *r, struct view block, struct recordi
     return c.wrong ? ERR_MALFORMED : 0;
 }
 
-int recording_next(struct recording_reader *r, struct recording_input *out)
+enum err recording_next(struct recording_reader *r, struct recording_input *out)
 {
     const uint8_t *at = r->left.data;
     struct cursor c = {.room = out, .kinds = r->before};

@@ -24,6 +24,7 @@
 #define WIRE_RECORDING_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/input.h"
 
 #define RECORDING_MAGIC UINT32_C(0x31424652) /* "RFB1" */
@@ -79,7 +80,7 @@ struct view recording_end(struct recording_block *b);
 
 /* Finds the first complete block in `in`, and sets *skipped to the number of invalid bytes before
  * it. Returns ERR_NOT_FOUND if there is none. */
-int recording_find(struct view in, size_t *skipped, struct view *block);
+enum err recording_find(struct view in, size_t *skipped, struct view *block);
 
 /* A decoded input, together with the memory that its pointers refer to. It occupies about 150
  * KB. */
@@ -99,8 +100,8 @@ struct recording_reader {
 };
 /* Starts reading a block. Fills *head, whose `members` points into the block, and `state`, an array
  * of RAFT_STATE_MAX numbers. Returns 0 or ERR_MALFORMED. */
-int recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state);
+enum err recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state);
 /* Decodes the next input. Returns 0, ERR_NOT_FOUND at the end of the block, or ERR_MALFORMED. */
-int recording_next(struct recording_reader *r, struct recording_input *out);
+enum err recording_next(struct recording_reader *r, struct recording_input *out);
 
 #endif

@@ -10,6 +10,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "raft/raft.h"
 
 struct dated_revision {
@@ -24,16 +25,17 @@ struct revision_pair {
 
 struct revision_times {
     /* Sets *out to the last revision with changes before `revision`, unless there is none. */
-    int (*find_before)(void *context, raft_index revision, struct dated_revision *out);
+    enum err (*find_before)(void *context, raft_index revision, struct dated_revision *out);
     void *context;
 };
 
 /* Moves the pair one revision back. */
-int revision_times_step_back(const struct revision_times *times, struct revision_pair *n);
+enum err revision_times_step_back(const struct revision_times *times, struct revision_pair *n);
 /* Moves the pair back until its earlier revision was made by that time, or is none. */
-int revision_times_go_back_to(const struct revision_times *times, uint64_t time_ms, struct revision_pair *n);
+enum err revision_times_go_back_to(const struct revision_times *times, uint64_t time_ms, struct revision_pair *n);
 /* Moves the pair, which lies around that time, to before the moments in which the clock was
  * behind. */
-int revision_times_pass_clock_behind(const struct revision_times *times, uint64_t time_ms, struct revision_pair *n);
+enum err revision_times_pass_clock_behind(const struct revision_times *times, uint64_t time_ms,
+                                          struct revision_pair *n);
 
 #endif

@@ -35,7 +35,7 @@ static void walk_chunk(struct codec *c, struct chunk *k)
 
 CODEC_DEFINE_ENCODE(chunk, chunk, walk_chunk)
 
-int chunk_decode(struct view payload, struct chunk *out)
+enum err chunk_decode(struct view payload, struct chunk *out)
 {
     struct codec codec = codec_decoder(payload);
     struct chunk c = {};

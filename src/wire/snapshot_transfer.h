@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/raft.h"
 
 /* Identifies a dump: equal ids mean equal bytes. */
@@ -29,7 +30,7 @@ struct chunk {
 /* Encodes a chunk without its `bytes`, which follow unchanged in the frame. */
 void chunk_encode(const struct chunk *in, struct bytes *out);
 /* Decodes a chunk. out->bytes points into the payload. Returns 0 or ERR_MALFORMED. */
-int chunk_decode(struct view payload, struct chunk *out);
+enum err chunk_decode(struct view payload, struct chunk *out);
 
 struct chunk_taken {
     raft_id from, to;
@@ -37,6 +38,6 @@ struct chunk_taken {
     uint64_t offset; /* the receiver has all bytes before this offset */
 };
 void chunk_taken_encode(const struct chunk_taken *in, struct bytes *out);
-int chunk_taken_decode(struct view in, struct chunk_taken *t);
+enum err chunk_taken_decode(struct view in, struct chunk_taken *t);
 
 #endif

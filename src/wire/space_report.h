@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 /* Sizes are in bytes. All members compute the history's size with the same formula
  * (history_row_bytes in history.h). */
@@ -23,6 +24,6 @@ struct space_report {
 };
 void space_report_encode(const struct space_report *in, struct bytes *out);
 /* Decodes a report. Returns 0 or ERR_MALFORMED. */
-int space_report_decode(struct view in, struct space_report *out);
+enum err space_report_decode(struct view in, struct space_report *out);
 
 #endif

@@ -15,7 +15,7 @@ void survey_frame_encode(const struct survey_frame *in, struct bytes *out)
     bytes_append(out, in->response.data, in->response.size);
 }
 
-int survey_frame_decode(struct view in, struct survey_frame *out)
+enum err survey_frame_decode(struct view in, struct survey_frame *out)
 {
     if (in.size < NUMBER_SIZE || in.size > NUMBER_SIZE + SURVEY_RESPONSE_MAX_BYTES)
         return ERR_MALFORMED;

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 /* The outcome of the request to one member. */
 enum survey_outcome {
@@ -21,6 +22,6 @@ struct survey_frame {
 };
 void survey_frame_encode(const struct survey_frame *in, struct bytes *out);
 /* Decodes the payload. Returns 0 or ERR_MALFORMED. */
-int survey_frame_decode(struct view in, struct survey_frame *out);
+enum err survey_frame_decode(struct view in, struct survey_frame *out);
 
 #endif

@@ -78,7 +78,7 @@ struct world *start_world_of(enum profile profile, unsigned threads, const struc
     struct world *w = xcalloc(1, sizeof *w);
     struct apis_options options = world_options(threads, limits);
     struct why why = {};
-    int err = ERR_IN_USE;
+    enum err err = ERR_IN_USE;
 
     world_server.profile = profile;
     w->node = fake_new();

@@ -997,7 +997,7 @@ void service_archives(struct node *, struct service_archives *out)
     memset(out, 0, sizeof *out);
 }
 
-int service_report_archive(struct node *, const struct archive_report *)
+enum err service_report_archive(struct node *, const struct archive_report *)
 {
     return ERR_INVALID;
 }
@@ -1027,6 +1027,6 @@ bool service_allows(struct node *n, enum service_use use, struct why *why)
         is_allowed = strcmp(stamp.leader, stamp.node) == 0;
     }
     if (!is_allowed)
-        why_set(why, 0, "no leader is known");
+        why_printf(why, "no leader is known");
     return is_allowed;
 }

@@ -92,7 +92,7 @@ END_TEST
 /* ---- lines ---- */
 
 struct lines_read {
-    int err;
+    enum err err;
     bool end;
     unsigned pairs;
     uint64_t cluster;

@@ -478,7 +478,7 @@ static void make_line(struct bytes *out)
 }
 
 /* The texts get no more room than the parser may ask for. They are valid until the next call. */
-static int parse(struct view line, const char *const *names, unsigned count, struct json_line_field *fields)
+static enum err parse(struct view line, const char *const *names, unsigned count, struct json_line_field *fields)
 {
     static uint8_t room[10000];
     struct json_line json = {.names = names, .fields = fields, .count = count, .texts = room + sizeof room - line.size};
@@ -519,7 +519,7 @@ START_TEST(json_lines_are_parsed_as_jansson_parses_them)
     for (random_state = 1; taken < 20000;) {
         json_t *object = NULL;
         json_error_t why;
-        int err = 0;
+        enum err err = 0;
 
         make_line(&line);
         object = json_loadb((const char *)line.data, line.size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &why);

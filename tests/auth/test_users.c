@@ -27,9 +27,10 @@
 static uint8_t hash[USERS_HASH_SIZE];
 static struct why why;
 
-static int load(struct view text)
+static enum err load(struct view text)
 {
-    int fd = memfd_create("users", 0), err;
+    int fd = memfd_create("users", 0);
+    enum err err;
     char path[40];
 
     ck_assert(write(fd, text.data, text.size) == (ssize_t)text.size);

@@ -48,7 +48,7 @@ static const char full_bytes[] = "\x01"
                                  "\x03\0\0\0v\0w"
                                  "\x07\0\0\0seven77";
 
-static int encode(struct bytes *out, const struct sample *s)
+static enum err encode(struct bytes *out, const struct sample *s)
 {
     struct sample copy = *s;
     struct codec c = codec_encoder(out);
@@ -57,7 +57,7 @@ static int encode(struct bytes *out, const struct sample *s)
     return codec_finish(&c);
 }
 
-static int decode(struct view in, struct sample *s)
+static enum err decode(struct view in, struct sample *s)
 {
     struct codec c = codec_decoder(in);
 

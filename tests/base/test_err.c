@@ -91,7 +91,7 @@ START_TEST(a_sentence_that_is_too_long_is_cut)
 {
     struct why why;
 
-    why_set(&why, ERR_IO, "%01000d", 1);
+    why_printf(&why, "%01000d", 1);
     ck_assert_uint_eq(strlen(why.text), sizeof why.text - 1);
 }
 END_TEST

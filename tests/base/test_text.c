@@ -14,7 +14,7 @@
 
 static const uint64_t untouched = 777;
 
-static int number(const char *text, uint64_t max, uint64_t *out)
+static enum err number(const char *text, uint64_t max, uint64_t *out)
 {
     *out = untouched;
     return text_u64(text, max, out);
@@ -638,7 +638,7 @@ START_TEST(durations_may_be_spelt_as_in_go)
 
     for (size_t i = 0; i < countof(rows); i++) {
         uint64_t ms = 0;
-        const int err = text_go_ms(rows[i].text, 86400000, &ms);
+        const enum err err = text_go_ms(rows[i].text, 86400000, &ms);
 
         ck_assert_msg((err != 0 ? err : (int64_t)ms) == rows[i].result, "%s", rows[i].text);
     }

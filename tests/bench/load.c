@@ -156,10 +156,10 @@ static void fail(struct connection *c)
     hang_up(c);
 }
 
-static int connect_to_server(struct connection *c, int timeout_ms)
+static enum err connect_to_server(struct connection *c, int timeout_ms)
 {
     struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = c};
-    int err = socket_connect(&load.server, socket_wait_for(timeout_ms, -1), &c->fd);
+    enum err err = socket_connect(&load.server, socket_wait_for(timeout_ms, -1), &c->fd);
 
     if (err == 0)
         CHECK(epoll_ctl(load.epoll, EPOLL_CTL_ADD, c->fd, &event) == 0);
@@ -169,7 +169,7 @@ static int connect_to_server(struct connection *c, int timeout_ms)
 /* As much as the socket takes; EPOLLOUT tells when it takes more. */
 static void send_rest(struct connection *c)
 {
-    int err = socket_write_now(c->fd, &c->unsent, &c->unsent_count);
+    enum err err = socket_write_now(c->fd, &c->unsent, &c->unsent_count);
 
     if (err != 0 && err != ERR_TIMEOUT)
         fail(c);
@@ -186,7 +186,7 @@ static void ask(struct connection *c)
 }
 
 /* 0: complete; ERR_TIMEOUT: incomplete; else the connection is lost. */
-static int receive(struct connection *c, struct http_response *response)
+static enum err receive(struct connection *c, struct http_response *response)
 {
     static struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
     int err = HTTP_INCOMPLETE;
@@ -209,7 +209,7 @@ static int receive(struct connection *c, struct http_response *response)
 static void serve(struct connection *c, uint32_t events)
 {
     struct http_response response;
-    int err = receive(c, &response);
+    enum err err = receive(c, &response);
 
     if (err == ERR_TIMEOUT) {
         send_rest(c);
@@ -235,7 +235,7 @@ static void serve(struct connection *c, uint32_t events)
 static void look_after(struct connection *all)
 {
     uint64_t now = clock_now_us();
-    int err = 0;
+    enum err err = 0;
 
     for (struct connection *c = all; c < all + load.connections; c++) {
         if (c->fd >= 0 && c->asked_us + load.timeout_s * 1000000 < now)

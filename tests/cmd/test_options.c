@@ -18,7 +18,7 @@ static struct options o;
 static struct why why;
 
 /* Parses a command line of words; ends with NULL. */
-static int parse(const char *first, ...)
+static enum err parse(const char *first, ...)
 {
     static char words[32][400];
     static char *argv[34];
@@ -674,11 +674,11 @@ START_TEST(balsas_environment_counts_without_a_directory)
 }
 END_TEST
 
-static int load_env_file(const char *text)
+static enum err load_env_file(const char *text)
 {
     const int fd = memfd_create("options", MFD_CLOEXEC);
     char path[32];
-    int err;
+    enum err err;
 
     ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
@@ -744,8 +744,8 @@ END_TEST
 START_TEST(started_as_etcd_advice_names_flags_and_variables)
 {
     advice_set_renamer(flags_rename_option);
-    why_set(&why, 0, "-host (-peer-ca), -cluster or -join, -join-timeout, -rejoin; ulimit -v --name a-name %s",
-            "-host");
+    why_printf(&why, "-host (-peer-ca), -cluster or -join, -join-timeout, -rejoin; ulimit -v --name a-name %s",
+               "-host");
     advice_set_renamer(NULL);
     ck_assert_str_eq(why.text, "--initial-advertise-peer-urls (--peer-trusted-ca-file), --initial-cluster, "
                                "RAFTD_JOIN_TIMEOUT, RAFTD_REJOIN=1; ulimit -v --name a-name -host");

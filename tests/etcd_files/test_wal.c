@@ -44,13 +44,13 @@ static void write_snapshot(uint8_t index)
     wal_write(&writer, WAL_SNAPSHOT, view_of((uint8_t[]){0x08, index}, 2));
 }
 
-static int read_first(size_t size)
+static enum err read_first(size_t size)
 {
     wal_clear(&wal);
     return wal_read_last_segment(&wal, view_of(writer.segment.data, size), &why);
 }
 
-static int read_all(void)
+static enum err read_all(void)
 {
     return read_first(writer.segment.size);
 }

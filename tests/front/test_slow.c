@@ -447,7 +447,7 @@ static int start_with_memory(rlim_t more)
     struct rlimit before, few;
     struct why why = {};
     pthread_attr_t small; /* independent of "ulimit -s" */
-    int err = ERR_IN_USE;
+    enum err err = ERR_IN_USE;
 
     if (getrlimit(RLIMIT_DATA, &before) != 0 || pthread_attr_init(&small) != 0 ||
         pthread_attr_setstacksize(&small, 256 << 10) != 0 || pthread_setattr_default_np(&small) != 0)

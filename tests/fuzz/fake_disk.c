@@ -53,7 +53,7 @@ static void delete_before(struct log_store *s, raft_index keep_from)
     memmove(s->entries, s->entries + gone, (s->last - s->base.index) * sizeof *s->entries);
 }
 
-int log_store_write(struct log_store *s, const struct log_write *w)
+enum err log_store_write(struct log_store *s, const struct log_write *w)
 {
     if (fake_faults.log != 0)
         return fake_faults.log;
@@ -73,7 +73,7 @@ int log_store_write(struct log_store *s, const struct log_write *w)
     return 0;
 }
 
-int log_store_state(struct log_store *s, struct log_state *out)
+enum err log_store_state(struct log_store *s, struct log_state *out)
 {
     raft_term term = 0;
 
@@ -91,8 +91,8 @@ int log_store_state(struct log_store *s, struct log_state *out)
     return 0;
 }
 
-int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t, unsigned max_count,
-                   struct entry **out, unsigned *count)
+enum err log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t, unsigned max_count,
+                        struct entry **out, unsigned *count)
 {
     if (first <= s->base.index || first > s->last)
         return ERR_NOT_FOUND;
@@ -128,14 +128,14 @@ bool log_store_wants_checkpoint(struct log_store *)
 
 /* ---- the store: only its position ---- */
 
-int kv_store_position(struct kv_store *s, struct kv_position *out)
+enum err kv_store_position(struct kv_store *s, struct kv_position *out)
 {
     *out = s->committed;
     return 0;
 }
 
-int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *,
-                       struct command_result *results, uint64_t *hashes, struct changes **changes)
+enum err kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *,
+                            struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct command c;
 
@@ -185,7 +185,7 @@ struct metadata kv_store_metadata(const struct kv_store *)
     return (struct metadata){.format = FORMAT_OLDEST};
 }
 
-int kv_store_explain(const struct kv_store *, int err, struct why *why)
+enum err kv_store_explain(const struct kv_store *, enum err err, struct why *why)
 {
     return why_set(why, err, "the store cannot be written: %s", err_text(err));
 }
@@ -210,7 +210,7 @@ raft_index kv_store_readable(const struct kv_store *s)
     return s->committed.applied.index;
 }
 
-int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
+enum err kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 {
     if (fake_faults.store != 0)
         return fake_faults.store;
@@ -220,7 +220,7 @@ int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
     return 0;
 }
 
-int kv_store_commit(struct kv_store *s)
+enum err kv_store_commit(struct kv_store *s)
 {
     if (fake_faults.store != 0) {
         s->now = s->committed;
@@ -230,13 +230,13 @@ int kv_store_commit(struct kv_store *s)
     return 0;
 }
 
-int kv_store_sync(struct kv_store *s, raft_index *synced)
+enum err kv_store_sync(struct kv_store *s, raft_index *synced)
 {
     *synced = s->committed.applied.index;
     return 0;
 }
 
-int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
+enum err kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
 {
     if (fake_faults.load != 0)
         return fake_faults.load;
@@ -246,7 +246,8 @@ int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool 
 
 static struct dump_id dumped;
 
-int kv_store_dump(struct kv_store *s, uint64_t, const char *, const char *, const atomic_bool *, struct dump_id *out)
+enum err kv_store_dump(struct kv_store *s, uint64_t, const char *, const char *, const atomic_bool *,
+                       struct dump_id *out)
 {
     if (fake_faults.store != 0)
         return fake_faults.store;
@@ -281,37 +282,37 @@ uint64_t kv_store_history_pending(const struct kv_store *)
     return 0;
 }
 
-int kv_store_quarantine(struct kv_store *s, const char *)
+enum err kv_store_quarantine(struct kv_store *s, const char *)
 {
     s->now.quarantined = s->committed.quarantined = true;
     return 0;
 }
 
-int kv_store_end_quarantine(struct kv_store *s)
+enum err kv_store_end_quarantine(struct kv_store *s)
 {
     s->now.quarantined = s->committed.quarantined = false;
     return 0;
 }
 
-int kv_store_scrub_history(struct kv_store *, struct kv_history_pass *, unsigned, uint64_t, unsigned *checked)
+enum err kv_store_scrub_history(struct kv_store *, struct kv_history_pass *, unsigned, uint64_t, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
 /* It has no users. */
-int kv_store_read_auth(struct kv_store *, struct bytes *)
+enum err kv_store_read_auth(struct kv_store *, struct bytes *)
 {
     return 0;
 }
 
-int kv_store_scrub_auth(struct kv_store *, unsigned *checked)
+enum err kv_store_scrub_auth(struct kv_store *, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub_leases(struct kv_store *, struct bytes *, unsigned, unsigned *checked)
+enum err kv_store_scrub_leases(struct kv_store *, struct bytes *, unsigned, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;
@@ -324,12 +325,12 @@ bool kv_store_find_corrupt_page(struct kv_store *, uint64_t, uint64_t *page)
     return false;
 }
 
-int kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
+enum err kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
 {
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *, struct bytes *, unsigned, uint64_t, unsigned *checked)
+enum err kv_store_scrub(struct kv_store *, struct bytes *, unsigned, uint64_t, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;
@@ -356,14 +357,14 @@ void dump_file_close(struct dump_file *f)
     f->open = false;
 }
 
-int dump_file_open(struct dump_file *f, struct dump_id *id)
+enum err dump_file_open(struct dump_file *f, struct dump_id *id)
 {
     *id = dumped;
     f->open = true;
     return 0;
 }
 
-int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
+enum err dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
 {
     CHECK(f->open);
     CHECK(offset + size <= FAKE_DUMP_SIZE);
@@ -371,7 +372,7 @@ int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
     return 0;
 }
 
-int dump_file_create(struct dump_file *f)
+enum err dump_file_create(struct dump_file *f)
 {
     f->open = true;
     return 0;
@@ -381,7 +382,7 @@ void dump_file_set_pace(struct dump_file *, enum dump_file_pace)
 {
 }
 
-int dump_file_write(struct dump_file *f, uint64_t, struct view)
+enum err dump_file_write(struct dump_file *f, uint64_t, struct view)
 {
     f->open = true;
     return fake_faults.store;
@@ -392,18 +393,18 @@ void kv_store_remove_snapshot(struct kv_store *, const char *path)
     (void)dump_file_remove(path);
 }
 
-int dump_file_remove(const char *)
+enum err dump_file_remove(const char *)
 {
     return 0;
 }
 
-int dump_file_peek(const char *, uint64_t *, struct raft_pos *pos)
+enum err dump_file_peek(const char *, uint64_t *, struct raft_pos *pos)
 {
     *pos = fake_faults.incoming.applied;
     return 0;
 }
 
-int dump_file_valid_size(const char *, const atomic_bool *, uint64_t *whole)
+enum err dump_file_valid_size(const char *, const atomic_bool *, uint64_t *whole)
 {
     *whole = 0;
     return 0;
@@ -445,7 +446,7 @@ bool link_is_open(const struct link *l)
     return l->open;
 }
 
-static int link_respond_now(struct link *l, struct refusal *refusal)
+static enum err link_respond_now(struct link *l, struct refusal *refusal)
 {
     l->open = fake_faults.link == 0;
     if (fake_faults.link == ERR_REFUSED)
@@ -453,7 +454,7 @@ static int link_respond_now(struct link *l, struct refusal *refusal)
     return fake_faults.link;
 }
 
-int link_open(struct link *l, const struct address *, const struct hello *, int, struct refusal *refusal)
+enum err link_open(struct link *l, const struct address *, const struct hello *, int, struct refusal *refusal)
 {
     l->welcomed = fake_faults.welcome;
     return link_respond_now(l, refusal);
@@ -464,7 +465,7 @@ const struct welcome *link_welcomed(const struct link *l)
     return &l->welcomed;
 }
 
-int link_check(struct link *, struct refusal *)
+enum err link_check(struct link *, struct refusal *)
 {
     return 0;
 }
@@ -474,12 +475,12 @@ int link_send_now(struct link *l, enum frame_type, struct iovec *, int, struct r
     return link_respond_now(l, refusal);
 }
 
-int link_send_rest(struct link *l, int, struct refusal *refusal)
+enum err link_send_rest(struct link *l, int, struct refusal *refusal)
 {
     return link_respond_now(l, refusal);
 }
 
-int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int, struct refusal *refusal)
+enum err link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int, struct refusal *refusal)
 {
     return link_send_now(l, type, parts, count, refusal);
 }

@@ -4,6 +4,7 @@
 #ifndef TESTS_FUZZ_FAKE_DISK_H
 #define TESTS_FUZZ_FAKE_DISK_H
 
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 #include "wire/frame.h"
@@ -26,7 +27,7 @@ struct kv_store {
 
 /* Results of the next calls; 0: success. */
 struct fake_faults {
-    int log, store, load, link;
+    enum err log, store, load, link;
     struct refusal refusal; /* of a link that returns ERR_REFUSED */
     struct welcome welcome;
     struct kv_position incoming; /* the content of the file that a leader has sent */

@@ -31,7 +31,7 @@ static bool is_at(const struct table *t, size_t i, struct view key)
     return i < t->count && view_equal(t->records[i]->key, key);
 }
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     const struct table *t = context;
     size_t i = place_of(t, key);

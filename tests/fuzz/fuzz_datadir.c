@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct datadir *d = NULL;
     struct why why = {};
-    int err;
+    enum err err;
 
     if (size == 0)
         return 0;

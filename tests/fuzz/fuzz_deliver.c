@@ -90,7 +90,7 @@ static bool members_can_be(struct members *m)
 {
     struct bytes out;
     bool voter = false;
-    int err;
+    enum err err;
 
     bytes_init(&out, MEMBERS_SIZE_MAX);
     members_encode(m, FORMAT_OLDEST, &out);
@@ -330,7 +330,7 @@ static void deliver_chunk_response(unsigned link)
 
     t.offset = choose(&w.in, 5) * (FAKE_DUMP_SIZE / 4);
     if (t.offset <= t.dump.size)
-        snapshot_handle_response(&w.s, w.now, &w.links[link].hello, &t);
+        (void)snapshot_handle_response(&w.s, w.now, &w.links[link].hello, &t);
 }
 
 static void deliver_hash(unsigned link)
@@ -345,9 +345,9 @@ static void deliver_hash(unsigned link)
     r.applied.index = choose_near(&w.in, last->index, POSITION_LIMIT);
     r.applied.hash = last->hash + r.applied.index - last->index + choose(&w.in, 2);
     if (choose(&w.in, 4) == 3)
-        integrity_mismatched(&w.s, &w.links[link].hello, &v);
+        (void)integrity_mismatched(&w.s, &w.links[link].hello, &v);
     else
-        integrity_reported(&w.s, &w.links[link].hello, &r);
+        (void)integrity_reported(&w.s, &w.links[link].hello, &r);
 }
 
 /* ---- its tasks ---- */

@@ -76,7 +76,7 @@ static void run_link(struct link *l, int fd)
     struct hello hello;
     enum frame_type type;
     struct view payload;
-    int err = link_accept(l, fd, NULL, 1000, &hello);
+    enum err err = link_accept(l, fd, NULL, 1000, &hello);
 
     if (err == 0)
         err = link_welcome(l, &welcome, 1000);

@@ -35,7 +35,7 @@ static uint16_t start_server(enum profile profile)
                                      .progress_notify_ms = API_WATCH_PROGRESS_MS,
                                      .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct why why = {};
-    int err = ERR_IN_USE;
+    enum err err = ERR_IN_USE;
 
     nodes[profile] = fake_new();
     fake_set(nodes[profile], view_of_text("key"), view_of_text("value"));

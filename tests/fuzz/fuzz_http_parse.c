@@ -120,7 +120,7 @@ static void check_query(struct view query)
     struct service_page page = {.revision = 1};
     bool stale;
 
-    query_flag(query, "stale", &stale);
+    (void)query_flag(query, "stale", &stale);
     if (query_number(query, "limit", JSON_NUMBER_MAX, &limit) == 0)
         CHECK(limit <= JSON_NUMBER_MAX);
     else

@@ -148,7 +148,7 @@ static void append(void)
 
 /* ---- reading it again ---- */
 
-static int take(void *, uint64_t generation, const struct log_write *write, struct raft_pos base)
+static enum err take(void *, uint64_t generation, const struct log_write *write, struct raft_pos base)
 {
     const struct journal_record *r = &w.records[w.replayed++];
 
@@ -166,9 +166,9 @@ static int take(void *, uint64_t generation, const struct log_write *write, stru
 }
 
 /* After the end of the process. */
-static int reopen(void)
+static enum err reopen(void)
 {
-    int err;
+    enum err err;
 
     log_journal_close(&w.journal);
     w.replayed = 0;

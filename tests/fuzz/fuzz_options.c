@@ -61,7 +61,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *words[WORDS_MAX + 1], *argv[WORDS_MAX + 1];
     char *text = xmalloc(size + 1), *rest = text;
     struct why why = {};
-    int argc, err;
+    int argc;
+    enum err err;
 
     if (size > 0)
         memcpy(text, data, size);

@@ -12,7 +12,7 @@
 enum form { BACKUP, BULK, TXN };
 
 struct outcome {
-    int err;
+    enum err err;
     unsigned pairs;
     bool end;
 };

@@ -19,7 +19,7 @@ static bool load(struct view text)
     FILE *file = fopen(scratch_path("users"), "we");
     uint8_t hash[USERS_HASH_SIZE];
     struct why why = {};
-    int err;
+    enum err err;
 
     CHECK(file != NULL);
     CHECK(text.size == 0 || fwrite(text.data, text.size, 1, file) == 1);

@@ -41,9 +41,9 @@ static inline int loopback_listen(struct address *at)
 }
 
 /* As socket_accept, but waits for a connection. */
-static inline int loopback_accept(int listener, int timeout_ms, int *fd)
+static inline enum err loopback_accept(int listener, int timeout_ms, int *fd)
 {
-    int err = socket_await(listener, POLLIN, socket_wait_for(timeout_ms, -1));
+    enum err err = socket_await(listener, POLLIN, socket_wait_for(timeout_ms, -1));
 
     return err != 0 ? err : socket_accept(listener, fd);
 }
@@ -113,13 +113,13 @@ static inline void loopback_await_close(void)
 }
 
 /* Reads exactly that much. */
-static inline int loopback_read(int fd, void *data, size_t size, struct socket_wait w)
+static inline enum err loopback_read(int fd, void *data, size_t size, struct socket_wait w)
 {
     uint8_t *at = data;
 
     while (size > 0) {
         size_t got = 0;
-        int err = socket_read_some(fd, at, size, w, &got);
+        enum err err = socket_read_some(fd, at, size, w, &got);
 
         if (err != 0)
             return err;

@@ -99,7 +99,7 @@ static void *keep(void *arg)
 {
     struct port *e = arg;
     struct pending_connection v;
-    int err;
+    enum err err;
 
     while ((err = accept_queue_next(e->queue, &v)) == 0)
         socket_close(v.fd);
@@ -210,7 +210,7 @@ struct side {
     struct port port;
     struct link *link;
     struct hello hello;
-    int err;
+    enum err err;
     pthread_t thread;
 };
 
@@ -230,12 +230,12 @@ static void *respond_once(void *arg)
 }
 
 /* Connects to `theirs` with `ours`; s->link is the other end. */
-static int meet(struct side *s, const struct secret *theirs, struct link *l, const struct secret *ours,
-                struct refusal *refusal)
+static enum err meet(struct side *s, const struct secret *theirs, struct link *l, const struct secret *ours,
+                     struct refusal *refusal)
 {
     struct hello hello = a_hello();
     uint8_t nonce[NONCE_SIZE];
-    int err;
+    enum err err;
 
     nonce_make(nonce); /* the first one may wait longer than the queue's time limit */
     *s = (struct side){.port = open_port(theirs->count > 0 ? ACCEPT_QUEUE_CHALLENGES : ACCEPT_QUEUE_PLAIN),
@@ -460,12 +460,12 @@ out:
 }
 
 /* Connects two members with a secret through r. */
-static int meet_through(struct recorder *r, struct side *s, struct link *l)
+static enum err meet_through(struct recorder *r, struct side *s, struct link *l)
 {
     struct secret secret = a_secret(7, 1);
     struct hello hello = a_hello();
     struct refusal refusal;
-    int err;
+    enum err err;
 
     *s = (struct side){.port = open_port(ACCEPT_QUEUE_CHALLENGES), .link = link_new()};
     r->to = s->port.at;
@@ -634,10 +634,11 @@ END_TEST
 
 /* ---- the file ---- */
 
-static int load_bytes(struct view text, mode_t mode, struct secret *out, struct why *why)
+static enum err load_bytes(struct view text, mode_t mode, struct secret *out, struct why *why)
 {
     char path[512];
-    int fd, err;
+    int fd;
+    enum err err;
 
     snprintf(path, sizeof path, "%s/raftd-secret-XXXXXX", scratch_directory());
     fd = mkstemp(path);
@@ -650,7 +651,7 @@ static int load_bytes(struct view text, mode_t mode, struct secret *out, struct 
     return err;
 }
 
-static int load(const char *text, mode_t mode, struct secret *out, struct why *why)
+static enum err load(const char *text, mode_t mode, struct secret *out, struct why *why)
 {
     return load_bytes(view_of_text(text), mode, out, why);
 }

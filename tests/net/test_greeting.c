@@ -8,11 +8,12 @@
 #include "two_ends.h"
 
 /* Accepts a connection that has sent `data`. */
-static int accept_bytes(const void *data, size_t size, int timeout_ms)
+static enum err accept_bytes(const void *data, size_t size, int timeout_ms)
 {
     struct link *l = link_new();
     struct hello hello;
-    int client, server, err;
+    int client, server;
+    enum err err;
 
     loopback_pair(&client, &server);
     loopback_send(client, data, size);

@@ -66,7 +66,7 @@ END_TEST
 struct sending {
     struct link *link;
     unsigned count;
-    int err;
+    enum err err;
 };
 
 static void fill_large(uint8_t *data, unsigned which)
@@ -350,14 +350,14 @@ static void *raw_host_main(void *arg)
     return NULL;
 }
 
-static int open_to_strange(struct link *l, struct view says, int *fd)
+static enum err open_to_strange(struct link *l, struct view says, int *fd)
 {
     struct raw_host s = {.fd = -1, .says = says};
     struct hello hello = a_hello();
     struct refusal refusal;
     struct address at;
     pthread_t thread;
-    int err;
+    enum err err;
 
     s.listener = loopback_listen(&at);
     pthread_create(&thread, NULL, raw_host_main, &s);
@@ -480,12 +480,12 @@ END_TEST
 /* ---- deadlines and interruption ---- */
 
 /* Sends more than the kernel buffers while the other end reads nothing. */
-static int flood(struct link *l, int timeout_ms)
+static enum err flood(struct link *l, int timeout_ms)
 {
     uint8_t *data = calloc(1, FLOODS);
     struct iovec part = {data, FLOODS};
     struct refusal refusal;
-    int err;
+    enum err err;
 
     ck_assert_ptr_nonnull(data);
     err = link_send(l, FRAME_MESSAGE, &part, 1, timeout_ms, &refusal);

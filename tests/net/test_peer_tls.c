@@ -17,7 +17,7 @@ static void issue(const char *names, long expires_s)
     options.cert = certificate_make(options.ca, names, expires_s);
 }
 
-static int load(const char *peer, struct validity *dates)
+static enum err load(const char *peer, struct validity *dates)
 {
     struct tls_context *c = NULL;
     static struct options server;
@@ -60,13 +60,13 @@ static void open_port(struct host *h)
 }
 
 /* Sends a hello that states `peer`, and closes the port. */
-static int greet(struct host *h, const char *peer, struct refusal *refusal)
+static enum err greet(struct host *h, const char *peer, struct refusal *refusal)
 {
     struct link *l = link_new();
     struct hello hello = a_hello();
 
     snprintf(hello.peer, sizeof hello.peer, "%s", peer);
-    const int err = link_open(l, &h->at, &hello, WAIT, refusal);
+    const enum err err = link_open(l, &h->at, &hello, WAIT, refusal);
     pthread_join(h->thread, NULL);
     link_free(l);
     link_free(h->link);

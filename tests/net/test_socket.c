@@ -152,7 +152,7 @@ static int find(const char *host, int timeout_ms, int wake)
     struct ip_addresses found;
 
     snprintf(at.host, sizeof at.host, "%s", host);
-    const int err = resolver_find(&at, socket_wait_for(timeout_ms, wake), &found);
+    const enum err err = resolver_find(&at, socket_wait_for(timeout_ms, wake), &found);
     return err != 0 ? err : (int)(ntohl(found.all[0].v4.sin_addr.s_addr) & 0xff);
 }
 
@@ -264,7 +264,7 @@ START_TEST(an_unanswered_connect_times_out)
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     struct address at;
     int fds[8];
-    int err = 0;
+    enum err err = 0;
     int count = 0;
 
     ck_assert_int_eq(bind(listener, (struct sockaddr *)&any, sizeof any), 0);
@@ -389,7 +389,7 @@ struct slow_reader {
     int fd;
     uint8_t *data;
     size_t size;
-    int err;
+    enum err err;
 };
 
 static void *read_slowly(void *arg)

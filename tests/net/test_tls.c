@@ -65,10 +65,10 @@ static void await(const struct tls *t, int fd)
 }
 
 /* Until both ends have a result. Returns the client's. */
-static int shake_hands(struct pair *p)
+static enum err shake_hands(struct pair *p)
 {
-    int client = ERR_TIMEOUT;
-    int server = ERR_TIMEOUT;
+    enum err client = ERR_TIMEOUT;
+    enum err server = ERR_TIMEOUT;
 
     while (client == ERR_TIMEOUT || server == ERR_TIMEOUT) {
         if (client == ERR_TIMEOUT && (client = tls_handshake(p->client)) == ERR_TIMEOUT)
@@ -289,7 +289,7 @@ START_TEST(a_certificate_is_for_its_names_and_addresses)
 }
 END_TEST
 
-static void expect_invalid(const char *certificate, const char *key, const char *ca, int err, const char *reason)
+static void expect_invalid(const char *certificate, const char *key, const char *ca, enum err err, const char *reason)
 {
     const struct tls_files files = {.certificate = certificate, .key = key, .ca = ca};
     struct tls_context *c = NULL;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "base/err.h"
 #include "loopback.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
@@ -43,7 +44,7 @@ struct host {
     struct hello hello;
     struct welcome welcome;
     struct refusal refusal; /* reason 0: welcome */
-    int err;
+    enum err err;
     pthread_t thread;
 };
 
@@ -118,7 +119,7 @@ static inline void end_pair(struct host *h, struct link *l)
     host_stop(h);
 }
 
-static inline int send_text(struct link *l, const char *text, struct refusal *refusal)
+static inline enum err send_text(struct link *l, const char *text, struct refusal *refusal)
 {
     uint8_t copy[256];
     struct iovec part = {copy, strlen(text)};
@@ -137,7 +138,7 @@ static inline void expect_text(struct link *l, const char *text)
     ck_assert(view_equal(payload, view_of_text(text)));
 }
 
-static inline int receive(struct link *l, int timeout_ms)
+static inline enum err receive(struct link *l, int timeout_ms)
 {
     enum frame_type type;
     struct view payload;

@@ -219,13 +219,13 @@ static struct hello hello_of(const struct test_member *m, raft_id from)
     return h;
 }
 
-int deliver(struct test_member *m, const struct hello *h, const struct raft_message *message,
-            struct entry *const *entries, unsigned count)
+enum err deliver(struct test_member *m, const struct hello *h, const struct raft_message *message,
+                 struct entry *const *entries, unsigned count)
 {
     struct incoming *in = incoming_new();
     struct refusal refusal = {};
     struct bytes out;
-    int err = 0;
+    enum err err = 0;
 
     bytes_init(&out, 1 << 26);
     message_encode(message, &out);

@@ -5,6 +5,7 @@
 
 #include <check.h>
 
+#include "base/err.h"
 #include "base/logger.h"
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
@@ -52,8 +53,8 @@ unsigned slot_of(const struct test_member *m, raft_id id); /* RAFT_MEMBERS_MAX: 
 struct hello hello_from(raft_id from, raft_index config_index);
 /* Delivers a message of that member in its wire format, with these entries (references stay the
  * caller's). */
-int deliver(struct test_member *m, const struct hello *h, const struct raft_message *message,
-            struct entry *const *entries, unsigned count);
+enum err deliver(struct test_member *m, const struct hello *h, const struct raft_message *message,
+                 struct entry *const *entries, unsigned count);
 /* An append of leader `from` in `term`. */
 void deliver_append(struct test_member *m, raft_id from, raft_term term, struct raft_pos prev, raft_index commit,
                     struct entry *const *entries, unsigned count);

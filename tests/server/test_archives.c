@@ -42,7 +42,7 @@ static struct archive_report up_to_date(uint64_t id)
     return (struct archive_report){.cluster = CLUSTER, .id = id, .is_following = true, .newest = {store_revision, 1}};
 }
 
-static int record(struct archive_report report)
+static enum err record(struct archive_report report)
 {
     return archives_record(&all, &report, now, store_revision);
 }

@@ -14,11 +14,11 @@
 
 static struct test_member m;
 
-static int greet(const struct hello *h, enum refusal_reason *reason)
+static enum err greet(const struct hello *h, enum refusal_reason *reason)
 {
     struct welcome welcome = {};
     struct refusal refusal = {};
-    int err = deliver_hello(&m.s, h, &welcome, &refusal);
+    enum err err = deliver_hello(&m.s, h, &welcome, &refusal);
 
     *reason = refusal.reason;
     if (err == 0) {

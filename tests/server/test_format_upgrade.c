@@ -66,7 +66,7 @@ static enum refusal_reason refusal_of(uint16_t version_min, uint16_t version_max
 
     h.version_min = version_min;
     h.version_max = version_max;
-    deliver_hello(&m.s, &h, &(struct welcome){}, &refusal);
+    (void)deliver_hello(&m.s, &h, &(struct welcome){}, &refusal);
     return refusal.reason;
 }
 

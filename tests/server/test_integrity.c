@@ -53,7 +53,7 @@ static enum frame_type next_frame(raft_id to, struct hash_report *r, struct hash
 
 /* Member `from` reports a hash for the last entry that we have applied; it differs from ours by
  * `by`. */
-static int report(raft_id from, uint64_t by)
+static void report(raft_id from, uint64_t by)
 {
     struct hello h = hello_from(from, 1);
     struct hash_report r = {.from = from,
@@ -63,7 +63,7 @@ static int report(raft_id from, uint64_t by)
                             .applied = {m.s.integrity.last.index, m.s.integrity.last.hash + by},
                             .checkpoint = m.s.integrity.checkpoints[m.s.integrity.last.index / INTEGRITY_STEP]};
 
-    return integrity_reported(&m.s, &h, &r);
+    ck_assert_int_eq(integrity_reported(&m.s, &h, &r), 0);
 }
 
 /* Member `from` reports that it is quarantined. */
@@ -87,7 +87,7 @@ START_TEST(the_same_hash_is_agreement)
 {
     a_leader_of(3);
     ck_assert_int_eq(view_of_member(2), SERVICE_STORE_UNKNOWN);
-    ck_assert_int_eq(report(2, 0), 0);
+    report(2, 0);
     ck_assert_int_eq(view_of_member(2), SERVICE_STORE_AGREES);
     ck_assert_int_eq(view_of_member(3), SERVICE_STORE_UNKNOWN);
     ck_assert(!peer(2)->reported.owed);
@@ -465,7 +465,7 @@ static void a_follower(void)
     ck_assert_uint_eq(m.s.integrity.last.index, 3);
 }
 
-static int judged(raft_id from, raft_term term, struct hash_at yours, uint64_t ours)
+static enum err judged(raft_id from, raft_term term, struct hash_at yours, uint64_t ours)
 {
     struct hello h = hello_from(from, 1);
     struct hash_mismatch v = {.from = from, .to = 1, .term = term, .yours = yours, .ours = ours};
@@ -501,7 +501,7 @@ START_TEST(a_quarantined_member_applies_and_answers_nothing)
 
     a_follower();
     ck_assert(request_begin_read(&m.s, &q));
-    judged(2, 2, m.s.integrity.last, 1);
+    ck_assert_int_eq(judged(2, 2, m.s.integrity.last, 1), 0);
     ck_assert_int_eq(q.state, REQUEST_UNKNOWN);
     ck_assert(!request_begin_read(&m.s, &q));
     ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0); /* the leader must learn it at once */
@@ -538,7 +538,7 @@ START_TEST(a_quarantine_during_an_apply_asks_for_that_batch)
     m.now += 1000; /* a follower commits later */
     ck_assert_uint_le(applier_ops.due(&m.s, 0), m.now);
     applier_ops.take(&m.s, m.now, m.applier);
-    judged(2, 2, m.s.integrity.last, 1);
+    ck_assert_int_eq(judged(2, 2, m.s.integrity.last, 1), 0);
     ck_assert_int_eq(next_frame(2, &r, &v), FRAME_HASH);
     ck_assert(r.quarantined);
     ck_assert_uint_eq(r.applied.index, 4);
@@ -563,7 +563,7 @@ START_TEST(a_snapshot_ends_the_quarantine)
     ck_assert_int_eq(kv_store_dump(m.kv, CLUSTER, m.dump_fresh, m.dump, &cancel, &c.dump), 0);
     ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &c), 0);
     ck_assert_int_eq(m.s.snapshot.incoming.state, SNAPSHOT_IDLE); /* no snapshot is needed */
-    judged(2, 2, m.s.integrity.last, 1);
+    ck_assert_int_eq(judged(2, 2, m.s.integrity.last, 1), 0);
     ck_assert(run_task(&m, &scrubber_ops, 0, m.scrubber));
     ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &c), 0);
     ck_assert_int_eq(m.s.snapshot.incoming.state, SNAPSHOT_RECEIVING);

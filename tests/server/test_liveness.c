@@ -474,7 +474,7 @@ static bool has_leases(void)
 {
     struct kv_read_txn *t = NULL;
     struct record lease;
-    int err = 0;
+    enum err err = 0;
 
     expect_reads(); /* the last commit may be deferred */
     ck_assert_int_eq(kv_read_txn_open(servers[0].node->kv, &t), 0);

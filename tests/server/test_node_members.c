@@ -110,7 +110,8 @@ static const char *response_to(enum profile profile, const char *request)
     static char response[1024];
     struct address at;
     size_t size = 0, got = 0;
-    int fd = -1, err;
+    int fd = -1;
+    enum err err;
 
     begin_test();
     new_server(0)->options.profile = profile;

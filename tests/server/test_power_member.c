@@ -99,9 +99,9 @@ static raft_index last_about(unsigned k, raft_index at)
 /* The result of a start. REFUSED: it reports corruption. */
 enum start_result { GOOD, REFUSED, WRONG };
 
-static enum start_result refused(struct why *why, const char *what, int err)
+static enum start_result refused(struct why *why, const char *what, enum err err)
 {
-    why_set(why, 0, "%s: %s", what, err_text(err));
+    why_printf(why, "%s: %s", what, err_text(err));
     return REFUSED;
 }
 
@@ -111,7 +111,7 @@ static enum start_result check_key(struct kv_read_txn *v, unsigned k, raft_index
     bool there = about != 0 && !is_delete(about);
     char key[16], value[2100];
     struct view found = {};
-    int err;
+    enum err err;
 
     snprintf(key, sizeof key, "%02u", k);
     err = view_get(v, view_of_text(key), &found, &revision);
@@ -120,7 +120,7 @@ static enum start_result check_key(struct kv_read_txn *v, unsigned k, raft_index
     if (there == (err == 0) &&
         (!there || (revision == about && view_equal(found, view_of(value, value_of(about, value))))))
         return GOOD;
-    why_set(why, 0, "key %s as of %llu: %s", key, (unsigned long long)at, err != 0 ? "not there" : "another value");
+    why_printf(why, "key %s as of %llu: %s", key, (unsigned long long)at, err != 0 ? "not there" : "another value");
     return WRONG;
 }
 
@@ -128,12 +128,12 @@ static enum start_result check_store(struct kv_store *kv, raft_index at, struct 
 {
     struct kv_read_txn *v = NULL;
     enum start_result result = GOOD;
-    int err = kv_read_txn_open(kv, &v);
+    enum err err = kv_read_txn_open(kv, &v);
 
     if (err != 0)
         return refused(why, "the store", err);
     if (kv_read_txn_applied(v) != at) {
-        why_set(why, 0, "the store has another index than it reported");
+        why_printf(why, "the store has another index than it reported");
         result = WRONG;
     }
     for (unsigned k = 0; k < KEYS && result == GOOD; k++)
@@ -150,7 +150,7 @@ static enum start_result check_log(struct log_store *log, const struct raft_stat
     while (at <= status->last && result == GOOD) {
         struct entry *found[64] = {NULL};
         unsigned count = 0;
-        int err = log_store_read(log, at, status->last, 1u << 20, 64, found, &count);
+        enum err err = log_store_read(log, at, status->last, 1u << 20, 64, found, &count);
 
         if (err != 0)
             return refused(why, "an entry of the log", err);
@@ -158,7 +158,7 @@ static enum start_result check_log(struct log_store *log, const struct raft_stat
             struct entry *want = entry_of(at + i);
 
             if (found[i]->size != want->size || memcmp(found[i]->bytes, want->bytes, want->size) != 0) {
-                why_set(why, 0, "entry %llu of the log is another one", (unsigned long long)(at + i));
+                why_printf(why, "entry %llu of the log is another one", (unsigned long long)(at + i));
                 result = WRONG;
             }
             entry_unref(want);
@@ -173,17 +173,17 @@ static enum start_result check_hard_state(const struct raft_status *status, cons
                                           raft_index applied, struct why *why)
 {
     if (status->last < acked.durable)
-        why_set(why, 0, "%llu of %llu acknowledged entries", (unsigned long long)status->last,
-                (unsigned long long)acked.durable);
+        why_printf(why, "%llu of %llu acknowledged entries", (unsigned long long)status->last,
+                   (unsigned long long)acked.durable);
     else if (state->hard.term < acked.hard.term)
-        why_set(why, 0, "term %llu after %llu", (unsigned long long)state->hard.term,
-                (unsigned long long)acked.hard.term);
+        why_printf(why, "term %llu after %llu", (unsigned long long)state->hard.term,
+                   (unsigned long long)acked.hard.term);
     else if (state->hard.term == acked.hard.term && acked.hard.vote != 0 && state->hard.vote != acked.hard.vote)
-        why_set(why, 0, "another vote");
+        why_printf(why, "another vote");
     /* the log repeats the entries that the store lacks */
     else if (applied < status->base.index || applied > status->last)
-        why_set(why, 0, "a store at %llu, and a log from %llu to %llu", (unsigned long long)applied,
-                (unsigned long long)status->first, (unsigned long long)status->last);
+        why_printf(why, "a store at %llu, and a log from %llu to %llu", (unsigned long long)applied,
+                   (unsigned long long)status->first, (unsigned long long)status->last);
     else
         return GOOD;
     return WRONG;
@@ -203,7 +203,7 @@ static enum start_result check_member(struct log_store *log, struct kv_store *kv
     struct kv_position position;
     struct raft_status status;
     struct log_state state;
-    int err = shared_recover(s, &options, &self, 0, log, kv, 1000, why);
+    enum err err = shared_recover(s, &options, &self, 0, log, kv, 1000, why);
 
     if (err == 0)
         err = kv_store_position(kv, &position);
@@ -237,7 +237,7 @@ static enum start_result check_directory(const char *path, struct why *why)
         kv_store_open(datadir_path(d, DATADIR_KV), MAP_MAX, 8, &kv, why) == 0)
         result = check_member(log, kv, why);
     if (result == GOOD && datadir_identity(d)->cluster != CLUSTER) {
-        why_set(why, 0, "another cluster");
+        why_printf(why, "another cluster");
         result = WRONG;
     }
     kv_store_close(kv);

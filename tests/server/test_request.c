@@ -710,13 +710,13 @@ END_TEST
 
 /* ---- waits for a change of a key ---- */
 
-static int find_any(void *, struct view key, unsigned, struct record *out)
+static enum err find_any(void *, struct view key, unsigned, struct record *out)
 {
     *out = (struct record){.key = key, .revision = 1};
     return 0;
 }
 
-static int write_none(void *, const struct key_change *)
+static enum err write_none(void *, const struct key_change *)
 {
     return 0;
 }

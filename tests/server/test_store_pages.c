@@ -88,10 +88,10 @@ static void set_long_value(struct kv_store *kv, raft_index index, const char *ke
     entry_unref(e);
 }
 
-static int scrub_pages(struct kv_store *kv, unsigned *steps)
+static enum err scrub_pages(struct kv_store *kv, unsigned *steps)
 {
     struct kv_page_pass pass = {};
-    int err = 0;
+    enum err err = 0;
 
     for (*steps = 0; err == 0 && *steps < 100; (*steps)++)
         err = kv_store_scrub_pages(kv, &pass, NULL);

@@ -10,10 +10,10 @@
 
 static struct test_member m;
 
-static int receive(raft_id from, enum frame_type type, uint64_t number, const char *response)
+static enum err receive(raft_id from, enum frame_type type, uint64_t number, const char *response)
 {
     struct bytes payload = {.limit = BYTES_NO_LIMIT};
-    int err = 0;
+    enum err err = 0;
 
     survey_frame_encode(&(struct survey_frame){number, view_of_text(response)}, &payload);
     err = surveys_receive(&m.s, from, type, bytes_view(&payload));

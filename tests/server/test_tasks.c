@@ -705,8 +705,9 @@ static bool next_apply_finds_no_space;
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 typeof(kv_store_apply_for) __real_kv_store_apply_for, __wrap_kv_store_apply_for;
 
-int __wrap_kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
-                              struct command_result *results, uint64_t *hashes, struct changes **changes)
+enum err __wrap_kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count,
+                                   const bool *awaited, struct command_result *results, uint64_t *hashes,
+                                   struct changes **changes)
 {
     if (!next_apply_finds_no_space)
         return __real_kv_store_apply_for(s, entries, count, awaited, results, hashes, changes);

@@ -361,12 +361,12 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
         w->machines[c->machine].responded = p->request.index;
 }
 
-static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
+static enum err read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct bytes value;
     struct kv_as_of as_of = {};
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     bytes_init(&value, SIM_VALUE_MAX);
     err = kv_store_get(&m->kv, key, &value, &r, &as_of);
@@ -377,11 +377,11 @@ static int read_key(struct machine *m, struct view key, struct store_record *fou
     return err;
 }
 
-static int read_committed(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
+static enum err read_committed(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct kv_read_txn *v = NULL;
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(kv_read_txn_open(&m->kv, &v) == 0);
     err = kv_read_txn_get(v, key, &r);
@@ -410,7 +410,7 @@ static void read_store(struct world *w, struct client *c, struct machine *m, str
     struct op *op = &w->ops[p->op];
     struct store_record found = {};
     raft_index applied = 0;
-    int err = (p->request.of_key ? read_key : read_committed)(m, key_name(op->key), &found, &applied);
+    enum err err = (p->request.of_key ? read_key : read_committed)(m, key_name(op->key), &found, &applied);
 
     p->active = false;
     /* A read that began before the member was quarantined may still return a wrong value; later

@@ -126,7 +126,7 @@ static void read_changes(struct machine *m, struct kv_read_txn *t)
     uint8_t end[COMMAND_KEY_MAX];
     uint64_t right = 0, all = 0;
     uint32_t keys = 0;
-    int err = 0;
+    enum err err = 0;
 
     query.keys = span_draw(w, end, &keys);
     query.begin.revision = revision_draw(w, metadata->first, metadata->store_revision + 1);
@@ -166,7 +166,7 @@ static bool plan_undo(struct machine *leader, struct undo *u, struct bytes *runs
 {
     struct kv_read_txn *t = NULL;
     struct undo_plan plan;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(kv_read_txn_open(&leader->kv, &t) == 0);
     if (kv_read_txn_metadata(t)->format >= FORMAT_USERS) {

@@ -70,7 +70,7 @@ static bool read_batch(struct machine *m)
 {
     struct budget budget = {.work_max = BUDGET_NO_LIMIT, .until_ms = UINT64_MAX, .next_check_work = UINT64_MAX};
     struct kv_read_txn *t = NULL;
-    int err = 0;
+    enum err err = 0;
 
     if (integrity_is_quarantined(&m->shared) || m->shared.store.published < m->batch->needed)
         return false;

@@ -68,10 +68,10 @@ void dump_file_free(struct dump_file *f)
     free(f);
 }
 
-int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
+enum err dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 {
     struct reader *r = reader_of_view(bytes_view(file_at(path)));
-    int err = r->size == 0 ? ERR_NOT_FOUND : dump_read_header(r) ? 0 : r->err;
+    enum err err = r->size == 0 ? ERR_NOT_FOUND : dump_read_header(r) ? 0 : r->err;
 
     if (err == 0) {
         *cluster = r->header.cluster;
@@ -81,7 +81,7 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     return err;
 }
 
-int dump_file_valid_size(const char *path, const atomic_bool *, uint64_t *whole)
+enum err dump_file_valid_size(const char *path, const atomic_bool *, uint64_t *whole)
 {
     struct reader *r = reader_of_view(bytes_view(file_at(path)));
     bool valid = dump_read_header(r);
@@ -100,7 +100,7 @@ int dump_file_valid_size(const char *path, const atomic_bool *, uint64_t *whole)
     return 0;
 }
 
-static int read_id(const struct dump_file *f, struct dump_id *id)
+static enum err read_id(const struct dump_file *f, struct dump_id *id)
 {
     struct reader *r = reader_of_view(bytes_view(&f->copy));
 
@@ -111,7 +111,7 @@ static int read_id(const struct dump_file *f, struct dump_id *id)
     return 0;
 }
 
-int dump_file_open(struct dump_file *f, struct dump_id *id)
+enum err dump_file_open(struct dump_file *f, struct dump_id *id)
 {
     struct bytes *file = file_at(f->path);
 
@@ -123,14 +123,14 @@ int dump_file_open(struct dump_file *f, struct dump_id *id)
     return read_id(f, id);
 }
 
-int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
+enum err dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
 {
     CHECK(offset + size <= f->copy.size);
     memcpy(out, f->copy.data + offset, size);
     return 0;
 }
 
-int dump_file_create(struct dump_file *f)
+enum err dump_file_create(struct dump_file *f)
 {
     bytes_reset(file_at(f->path));
     return 0;
@@ -140,7 +140,7 @@ void dump_file_set_pace(struct dump_file *, enum dump_file_pace)
 {
 }
 
-int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
+enum err dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 {
     struct bytes *file = file_at(f->path);
     struct machine *m = sim_world()->current;
@@ -160,7 +160,7 @@ void kv_store_remove_snapshot(struct kv_store *, const char *path)
     (void)dump_file_remove(path);
 }
 
-int dump_file_remove(const char *path)
+enum err dump_file_remove(const char *path)
 {
     bytes_reset(file_at(path));
     return 0;
@@ -238,8 +238,8 @@ static void fit_chunks(struct machine *m)
     m->shared.snapshot.chunk_size = (uint32_t)MIN(m->world->config.chunk * times, SNAPSHOT_CHUNK_BYTES_MAX);
 }
 
-int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *, const char *path, const atomic_bool *,
-                  struct dump_id *out)
+enum err kv_store_dump(struct kv_store *s, uint64_t cluster, const char *, const char *path, const atomic_bool *,
+                       struct dump_id *out)
 {
     struct machine *m = s->machine;
     struct dump_file *f = NULL;
@@ -274,12 +274,12 @@ static void take_record(struct store_state *state, const struct record *r)
 }
 
 /* The rows replace those of the store at once, since the caller does not survive an error. */
-static int decode(struct kv_store *s, struct view in, struct store_state *state)
+static enum err decode(struct kv_store *s, struct view in, struct store_state *state)
 {
     struct reader *r = reader_of_view(in);
     struct history_row row;
     struct record record;
-    int err = 0;
+    enum err err = 0;
 
     dump_read_header(r);
     while (dump_read_row(r, &row, &record))
@@ -303,11 +303,11 @@ static int decode(struct kv_store *s, struct view in, struct store_state *state)
     return err;
 }
 
-int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
+enum err kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
 {
     struct machine *m = s->machine;
     struct store_state state = {};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(s->now.applied.index == s->committed.applied.index);
     if (m->disk_full && sim_random_event(m->world, 500))
@@ -329,7 +329,7 @@ int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool 
     return 0;
 }
 
-int kv_store_sync(struct kv_store *s, raft_index *synced)
+enum err kv_store_sync(struct kv_store *s, raft_index *synced)
 {
     struct machine *m = s->machine;
 

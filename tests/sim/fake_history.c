@@ -22,8 +22,8 @@ struct history_row sim_row_show(const struct kv_store *s, uint64_t position)
     };
 }
 
-static int find_among(const struct kv_store *s, uint64_t count, struct history_position place, enum row_side side,
-                      struct history_row *out)
+static enum err find_among(const struct kv_store *s, uint64_t count, struct history_position place, enum row_side side,
+                           struct history_row *out)
 {
     uint64_t begin = 0, end = count;
 
@@ -41,21 +41,21 @@ static int find_among(const struct kv_store *s, uint64_t count, struct history_p
     return 0;
 }
 
-static int find_open(void *store, struct history_position place, enum row_side side, struct history_row *out)
+static enum err find_open(void *store, struct history_position place, enum row_side side, struct history_row *out)
 {
     const struct kv_store *s = store;
 
     return find_among(s, s->now.row_count, place, side, out);
 }
 
-static int find_committed(void *store, struct history_position place, enum row_side side, struct history_row *out)
+static enum err find_committed(void *store, struct history_position place, enum row_side side, struct history_row *out)
 {
     const struct kv_store *s = store;
 
     return find_among(s, s->committed.row_count, place, side, out);
 }
 
-static int read_old(void *store, struct view key, struct history_old old, struct bytes *buffer, struct record *out)
+static enum err read_old(void *store, struct view key, struct history_old old, struct bytes *buffer, struct record *out)
 {
     const struct sim_row *r = &((const struct kv_store *)store)->rows[old.at];
 
@@ -99,7 +99,7 @@ void sim_row_append(struct kv_store *s, struct store_state *state, const struct 
 /* The history gets the true record, also of a key whose value is wrong: an operator mends that by
  * overwriting the key, and the simulator's operator does not go on to compact. The row was counted
  * with the wrong one, so it is counted again. */
-static int append(void *store, const struct history_row *row, const struct record *old)
+static enum err append(void *store, const struct history_row *row, const struct record *old)
 {
     struct kv_store *s = store;
     const unsigned key = key_number(row->key);
@@ -123,7 +123,7 @@ struct kv_rows sim_rows_committed(struct kv_store *s)
 }
 
 /* No fault corrupts a row. */
-int kv_store_scrub_history(struct kv_store *, struct kv_history_pass *, unsigned, uint64_t, unsigned *checked)
+enum err kv_store_scrub_history(struct kv_store *, struct kv_history_pass *, unsigned, uint64_t, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;

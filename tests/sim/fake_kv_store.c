@@ -75,7 +75,7 @@ void disk_store_clear(struct kv_store *s)
     kv_recent_restart(s->recent, 0);
 }
 
-int kv_store_position(struct kv_store *s, struct kv_position *out)
+enum err kv_store_position(struct kv_store *s, struct kv_position *out)
 {
     memset(out, 0, sizeof *out);
     out->applied = s->committed.applied;
@@ -138,7 +138,7 @@ static unsigned first_from(const struct store_record *records, struct view from)
 
 /* As the real store: a condition on a corrupt record is an error, and an overwritten record is
  * intact again. */
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     static uint8_t value[8];
     const struct kv_store *s = context;
@@ -153,11 +153,11 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
 }
 
 /* An undo compares values, so with a wrong one it would decide otherwise than the model. */
-static int find_true(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find_true(void *context, struct view key, unsigned flags, struct record *out)
 {
     static uint8_t value[8];
     const struct kv_store *s = context;
-    int err = find(context, key, flags, out);
+    enum err err = find(context, key, flags, out);
 
     if (err == 0) {
         const struct store_record truth = store_true_record(&s->now, key_number(out->key));
@@ -167,7 +167,7 @@ static int find_true(void *context, struct view key, unsigned flags, struct reco
     return err;
 }
 
-static int write_change(void *context, const struct key_change *change)
+static enum err write_change(void *context, const struct key_change *change)
 {
     struct kv_store *s = context;
     const struct record *r = &change->record;
@@ -183,7 +183,7 @@ static int write_change(void *context, const struct key_change *change)
 }
 
 /* A wrong value stays wrong. */
-static int renew(void *context, const struct record *r)
+static enum err renew(void *context, const struct record *r)
 {
     struct kv_store *s = context;
     const unsigned key = key_number(r->key);
@@ -250,8 +250,8 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? index : 0};
 }
 
-static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
-                         struct command_result *result)
+static enum err apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                              struct command_result *result)
 {
     struct kv_tables tables = {.context = s,
                                .find = find,
@@ -273,10 +273,10 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
     return 0;
 }
 
-static int apply_one(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
-                     struct command_result *result)
+static enum err apply_one(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                          struct command_result *result)
 {
-    int err = 0;
+    enum err err = 0;
 
     switch (entry_type(e)) {
     case RAFT_NOOP:
@@ -298,10 +298,10 @@ static int apply_one(struct kv_store *s, struct entry *e, struct changes *change
 }
 
 /* A disk that is full or fails. Each error rolls back the open transaction. */
-static int fails(struct kv_store *s)
+static enum err fails(struct kv_store *s)
 {
     struct machine *m = s->machine;
-    int err = 0;
+    enum err err = 0;
 
     if (m->disk_full && sim_random_event(m->world, 500))
         err = ERR_NO_SPACE;
@@ -313,7 +313,7 @@ static int fails(struct kv_store *s)
 }
 
 /* The same, or a page that LMDB cannot split. */
-static int fails_or_repeats(struct kv_store *s)
+static enum err fails_or_repeats(struct kv_store *s)
 {
     if (!sim_random_event(s->machine->world, s->machine->world->config.repeats))
         return fails(s);
@@ -321,19 +321,19 @@ static int fails_or_repeats(struct kv_store *s)
     return ERR_AGAIN;
 }
 
-int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
-                       struct command_result *results, uint64_t *hashes, struct changes **changes)
+enum err kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                            struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct machine *m = s->machine;
 
     if (changes == NULL) {
         struct changes *unused = NULL;
-        const int result = kv_store_apply_for(s, entries, count, awaited, results, hashes, &unused);
+        const enum err result = kv_store_apply_for(s, entries, count, awaited, results, hashes, &unused);
 
         changes_unref(unused);
         return result;
     }
-    int err = fails_or_repeats(s);
+    enum err err = fails_or_repeats(s);
     if (err != 0)
         return err;
     check_apply(s, entries, count);
@@ -355,9 +355,9 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     return 0;
 }
 
-int kv_store_commit(struct kv_store *s)
+enum err kv_store_commit(struct kv_store *s)
 {
-    int err = fails_or_repeats(s);
+    enum err err = fails_or_repeats(s);
 
     if (err != 0 || s->now.applied.index == s->committed.applied.index)
         return err;
@@ -368,16 +368,16 @@ int kv_store_commit(struct kv_store *s)
     return 0;
 }
 
-int kv_store_explain(const struct kv_store *, int err, struct why *why)
+enum err kv_store_explain(const struct kv_store *, enum err err, struct why *why)
 {
     return why_set(why, err, "the store cannot be written: %s", err_text(err));
 }
 
 /* The process may end between the commit and its sync. */
-int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
+enum err kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 {
     struct command c;
-    int err = fails(s);
+    enum err err = fails(s);
 
     if (err != 0)
         return err;
@@ -431,7 +431,7 @@ uint64_t kv_store_history_pending(const struct kv_store *)
     return 0;
 }
 
-int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
+enum err kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     *out = xmalloc(sizeof **out);
     memcpy((*out)->records, s->committed.records, sizeof(*out)->records);
@@ -451,7 +451,7 @@ raft_index kv_read_txn_applied(const struct kv_read_txn *t)
     return t->applied;
 }
 
-int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
+enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
     unsigned number = key_number(key);
 
@@ -466,7 +466,7 @@ const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t)
     return &t->store->committed.metadata;
 }
 
-static int find_committed(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find_committed(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct kv_read_txn *t = context;
 
@@ -483,7 +483,7 @@ const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget 
     return &t->tables;
 }
 
-int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
+enum err kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
 {
     for (unsigned key = first_from(t->records, from); key < SIM_KEYS_MAX; key++)
         if (t->records[key].ttl_ms != 0)
@@ -509,22 +509,22 @@ raft_index kv_store_readable(const struct kv_store *s)
 }
 
 /* The simulator's clients use no leases. */
-int kv_store_get_lease(struct kv_store *, struct view, struct bytes *, struct record *, struct kv_as_of *)
+enum err kv_store_get_lease(struct kv_store *, struct view, struct bytes *, struct record *, struct kv_as_of *)
 {
     return ERR_NOT_FOUND;
 }
 
-int kv_read_txn_get_lease(struct kv_read_txn *, struct view, struct record *)
+enum err kv_read_txn_get_lease(struct kv_read_txn *, struct view, struct record *)
 {
     return ERR_NOT_FOUND;
 }
 
-int kv_read_txn_next_lease(struct kv_read_txn *, struct view, struct record *)
+enum err kv_read_txn_next_lease(struct kv_read_txn *, struct view, struct record *)
 {
     return ERR_NOT_FOUND;
 }
 
-int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
+enum err kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
 {
     *as_of = kv_recent_as_of(s->recent);
     if (s->committed.metadata.store_revision > as_of->store_revision)
@@ -532,14 +532,15 @@ int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
     return 0;
 }
 
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                      struct kv_as_of *as_of)
 {
     struct kv_read_txn *v = NULL;
-    int err = 0;
+    enum err err = 0;
 
     if (kv_recent_find(s->recent, (struct record_name){.key = key}, value, out, as_of))
         return out->revision != 0 ? 0 : ERR_NOT_FOUND;
-    kv_store_as_of(s, as_of);
+    (void)kv_store_as_of(s, as_of);
     CHECK(kv_read_txn_open(s, &v) == 0);
     err = kv_read_txn_get(v, key, out);
     if (err == 0) {
@@ -558,19 +559,19 @@ static void note_quarantine(struct kv_store *s, const char *reason)
     snprintf(s->quarantine_reason, sizeof s->quarantine_reason, "%s", reason);
 }
 
-int kv_store_quarantine(struct kv_store *s, const char *reason)
+enum err kv_store_quarantine(struct kv_store *s, const char *reason)
 {
     note_quarantine(s, reason);
     return 0;
 }
 
-int kv_store_end_quarantine(struct kv_store *s)
+enum err kv_store_end_quarantine(struct kv_store *s)
 {
     s->quarantined = false;
     return 0;
 }
 
-int kv_store_scrub_leases(struct kv_store *, struct bytes *, unsigned, unsigned *checked)
+enum err kv_store_scrub_leases(struct kv_store *, struct bytes *, unsigned, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;
@@ -583,12 +584,12 @@ bool kv_store_find_corrupt_page(struct kv_store *, uint64_t, uint64_t *page)
     return false;
 }
 
-int kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
+enum err kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
 {
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t, unsigned *checked)
+enum err kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t, unsigned *checked)
 {
     for (*checked = 0; *checked < max; (*checked)++) {
         unsigned next = after->size == 0 ? 0 : key_number(bytes_view(after)) + 1;

@@ -46,8 +46,8 @@ struct round_trip link_round_trip(const struct link *)
     return (struct round_trip){};
 }
 
-int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
-              struct refusal *refusal)
+enum err link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
+                   struct refusal *refusal)
 {
     return net_connect(sim_world(), l->from, to, hello, timeout_ms, &l->conn, &l->welcomed, refusal);
 }
@@ -58,7 +58,7 @@ const struct welcome *link_welcomed(const struct link *l)
 }
 
 /* Refusals and resets that have arrived meanwhile. */
-int link_check(struct link *l, struct refusal *refusal)
+enum err link_check(struct link *l, struct refusal *refusal)
 {
     const struct conn *c = l->conn;
     uint64_t now = sim_world()->now;
@@ -78,7 +78,7 @@ int link_check(struct link *l, struct refusal *refusal)
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
 {
     struct world *w = sim_world();
-    int err = 0;
+    enum err err = 0;
 
     CHECK(l->conn != NULL);
     CHECK(count >= 1 && count <= LINK_PARTS_MAX);
@@ -93,7 +93,7 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
 }
 
 /* The thread waits for the bandwidth, which exceeds LINK_RATE_MIN, or up to its deadline. */
-int link_send_rest(struct link *l, int timeout_ms, struct refusal *)
+enum err link_send_rest(struct link *l, int timeout_ms, struct refusal *)
 {
     struct world *w = sim_world();
 
@@ -108,8 +108,8 @@ int link_send_rest(struct link *l, int timeout_ms, struct refusal *)
     return ERR_TIMEOUT;
 }
 
-int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
-              struct refusal *refusal)
+enum err link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
+                   struct refusal *refusal)
 {
     int err = link_send_now(l, type, parts, count, refusal);
 

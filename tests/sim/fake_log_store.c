@@ -119,7 +119,7 @@ static void write_all(struct log_store *s, const struct log_write *w)
     delete_before(s, w->keep_from);
 }
 
-int log_store_write(struct log_store *s, const struct log_write *w)
+enum err log_store_write(struct log_store *s, const struct log_write *w)
 {
     struct world *world = s->machine->world;
 
@@ -140,7 +140,7 @@ bool log_store_wants_checkpoint(struct log_store *)
     return false;
 }
 
-int log_store_state(struct log_store *s, struct log_state *out)
+enum err log_store_state(struct log_store *s, struct log_state *out)
 {
     raft_term term = 0; /* the first entry begins a run, even if it has the term of the base */
 
@@ -169,8 +169,8 @@ int log_store_state(struct log_store *s, struct log_state *out)
     return 0;
 }
 
-int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
-                   struct entry **out, unsigned *count)
+enum err log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+                        struct entry **out, unsigned *count)
 {
     uint64_t bytes = 0;
     unsigned n = 0;

@@ -466,7 +466,7 @@ void machine_start(struct machine *m)
                               .history_size = HISTORY_LEAST << sim_mix(w->config.seed, m->slot) % HISTORY_DOUBLINGS};
     /* independent of the order of events, so that transcripts stay the same */
     uint64_t seed = sim_mix(w->config.seed, m->generation * 64 + m->slot);
-    int err = 0;
+    enum err err = 0;
 
     m->killed = false;
     disk_files_start(m);

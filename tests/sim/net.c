@@ -84,11 +84,11 @@ static struct machine *machine_at(struct world *w, const struct address *to)
     return NULL;
 }
 
-int net_connect(struct world *w, unsigned from, const struct address *to, const struct hello *h, int timeout_ms,
-                struct conn **out, struct welcome *welcome, struct refusal *refusal)
+enum err net_connect(struct world *w, unsigned from, const struct address *to, const struct hello *h, int timeout_ms,
+                     struct conn **out, struct welcome *welcome, struct refusal *refusal)
 {
     struct machine *m = machine_at(w, to);
-    int err = 0;
+    enum err err = 0;
 
     w->work_extra += frame_delay(w, from, from) + frame_delay(w, from, from);
     if (m == NULL || (!m->up && net_open(w, from, m->slot) && net_open(w, m->slot, from)))
@@ -194,7 +194,7 @@ static void send_one(struct world *w, uint32_t packet)
     sim_push(w, at - w->now, EVENT_PACKET, c->to, c->to_generation, packet);
 }
 
-static void undecodable(struct world *w, const struct conn *c, int err)
+static void undecodable(struct world *w, const struct conn *c, enum err err)
 {
     sim_fail(w, "wire", "m%u sent m%u a frame that does not decode: %s", c->from + 1, c->to + 1, err_text(err));
 }
@@ -205,7 +205,7 @@ static void deliver_about(struct world *w, const struct conn *c, struct view pay
 {
     struct machine *m = &w->machines[c->to];
     struct about about;
-    int err = about_decode(payload, &about);
+    enum err err = about_decode(payload, &about);
 
     if (err != 0) {
         undecodable(w, c, err);
@@ -272,8 +272,8 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
     struct refusal refusal;
     struct view data = view_of(p->data, p->size);
     struct conn *c = p->conn;
-    int err = p->type == FRAME_MESSAGE ? message_decode(data, w->incoming)
-                                       : entry_pieces_decode_append(&c->entry_pieces, data, w->incoming);
+    enum err err = p->type == FRAME_MESSAGE ? message_decode(data, w->incoming)
+                                            : entry_pieces_decode_append(&c->entry_pieces, data, w->incoming);
 
     if (err == ERR_NOT_FOUND) /* the first pieces went with an earlier connection */
         return;
@@ -309,7 +309,7 @@ static void deliver_chunk(struct world *w, struct machine *m, struct packet *p)
 {
     struct snapshot_in before = m->shared.snapshot.incoming;
     struct chunk chunk;
-    int err = chunk_decode(view_of(p->data, p->size), &chunk);
+    enum err err = chunk_decode(view_of(p->data, p->size), &chunk);
     bool wanted = false;
 
     if (err != 0) {
@@ -326,34 +326,34 @@ static void deliver_chunk(struct world *w, struct machine *m, struct packet *p)
 static void deliver_taken(struct world *w, struct machine *m, struct packet *p)
 {
     struct chunk_taken taken;
-    int err = chunk_taken_decode(view_of(p->data, p->size), &taken);
+    enum err err = chunk_taken_decode(view_of(p->data, p->size), &taken);
 
     if (err != 0) {
         undecodable(w, p->conn, err);
         return;
     }
     trace(w, TRACE_CHUNK_TAKEN, m, p->conn->from + 1, taken.dump.pos.index, taken.offset, 0);
-    snapshot_handle_response(&m->shared, machine_ms(m), &p->conn->hello, &taken);
+    (void)snapshot_handle_response(&m->shared, machine_ms(m), &p->conn->hello, &taken);
 }
 
 static void deliver_report(struct world *w, struct machine *m, struct packet *p)
 {
     struct hash_report report;
-    int err = hash_report_decode(view_of(p->data, p->size), &report);
+    enum err err = hash_report_decode(view_of(p->data, p->size), &report);
 
     if (err != 0) {
         undecodable(w, p->conn, err);
         return;
     }
     trace(w, TRACE_HASH, m, p->conn->from + 1, report.applied.index, report.applied.hash, report.quarantined);
-    integrity_reported(&m->shared, &p->conn->hello, &report);
+    (void)integrity_reported(&m->shared, &p->conn->hello, &report);
 }
 
 static void deliver_mismatch(struct world *w, struct machine *m, struct packet *p)
 {
     struct hash_mismatch mismatch;
     bool whole = false;
-    int err = hash_mismatch_decode(view_of(p->data, p->size), &mismatch);
+    enum err err = hash_mismatch_decode(view_of(p->data, p->size), &mismatch);
 
     if (err != 0) {
         undecodable(w, p->conn, err);
@@ -361,7 +361,7 @@ static void deliver_mismatch(struct world *w, struct machine *m, struct packet *
     }
     trace(w, TRACE_HASH_MISMATCH, m, p->conn->from + 1, mismatch.yours.index, mismatch.yours.hash, mismatch.ours);
     whole = disk_store_is_intact(&m->kv);
-    integrity_mismatched(&m->shared, &p->conn->hello, &mismatch);
+    (void)integrity_mismatched(&m->shared, &p->conn->hello, &mismatch);
     if (whole && m->shared.integrity.quarantined)
         check_mismatch(m, &w->machines[p->conn->from], &mismatch);
 }
@@ -369,7 +369,7 @@ static void deliver_mismatch(struct world *w, struct machine *m, struct packet *
 static void deliver_space(struct world *w, struct machine *m, struct packet *p)
 {
     struct space_report report;
-    int err = space_report_decode(view_of(p->data, p->size), &report);
+    enum err err = space_report_decode(view_of(p->data, p->size), &report);
 
     if (err != 0) {
         undecodable(w, p->conn, err);
@@ -380,7 +380,7 @@ static void deliver_space(struct world *w, struct machine *m, struct packet *p)
 
 static void deliver_piece(struct world *w, struct packet *p)
 {
-    int err = entry_pieces_add(&p->conn->entry_pieces, view_of(p->data, p->size));
+    enum err err = entry_pieces_add(&p->conn->entry_pieces, view_of(p->data, p->size));
 
     if (err != 0)
         undecodable(w, p->conn, err);

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "api_common/feed.h"
+#include "base/err.h"
 #include "net/link.h"
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
@@ -771,8 +772,8 @@ struct machine *machine_leader(struct world *w);   /* that of the highest term; 
 /* ---- network (net.c) ---- */
 bool net_open(const struct world *w, unsigned from, unsigned to);
 void net_heal(struct world *w);
-int net_connect(struct world *w, unsigned from, const struct address *to, const struct hello *h, int timeout_ms,
-                struct conn **out, struct welcome *welcome, struct refusal *refusal);
+enum err net_connect(struct world *w, unsigned from, const struct address *to, const struct hello *h, int timeout_ms,
+                     struct conn **out, struct welcome *welcome, struct refusal *refusal);
 void net_transmit(struct world *w, struct conn *c, enum frame_type type, const struct iovec *parts, int count);
 /* The time until the send buffer has accepted all frames that were transmitted. */
 uint64_t net_send_wait(const struct world *w, const struct conn *c);

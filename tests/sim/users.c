@@ -103,7 +103,7 @@ void users_write_row(struct store_users *u, const struct record *r)
     u->generations[user] = decoded.generation;
 }
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     const struct kv_store *s = context;
 
@@ -129,7 +129,7 @@ struct kv_auth_table users_table(struct kv_store *s)
     return (struct kv_auth_table){s, find, write_change};
 }
 
-int kv_store_read_auth(struct kv_store *s, struct bytes *records)
+enum err kv_store_read_auth(struct kv_store *s, struct bytes *records)
 {
     struct record r;
 
@@ -141,7 +141,7 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
 }
 
 /* No fault corrupts these records. */
-int kv_store_scrub_auth(struct kv_store *, unsigned *checked)
+enum err kv_store_scrub_auth(struct kv_store *, unsigned *checked)
 {
     *checked = 0;
     return ERR_NOT_FOUND;

@@ -68,11 +68,11 @@ static bool entry_holds(const struct log_history *h, struct log_store *s, raft_i
 {
     struct entry *want = log_entry(index, h->terms[index]), *got = NULL;
     unsigned count;
-    int err = log_store_read(s, index, index, UINT64_MAX, 1, &got, &count);
+    enum err err = log_store_read(s, index, index, UINT64_MAX, 1, &got, &count);
     bool same = err == 0 && got->size == want->size && memcmp(got->bytes, want->bytes, want->size) == 0;
 
     if (!same)
-        why_set(why, 0, "entry %llu: %s", (unsigned long long)index, err != 0 ? err_text(err) : "another one");
+        why_printf(why, "entry %llu: %s", (unsigned long long)index, err != 0 ? err_text(err) : "another one");
     entry_unref(got);
     entry_unref(want);
     return same;
@@ -83,13 +83,13 @@ bool log_history_holds(const struct log_history *h, struct log_store *s, struct 
     struct log_state st;
 
     if (log_store_state(s, &st) != 0 || st.hard.term != h->hard.term || st.hard.vote != h->hard.vote) {
-        why_set(why, 0, "hard state: term %llu, not %llu", (unsigned long long)st.hard.term,
-                (unsigned long long)h->hard.term);
+        why_printf(why, "hard state: term %llu, not %llu", (unsigned long long)st.hard.term,
+                   (unsigned long long)h->hard.term);
         return false;
     }
     if (st.last != h->last || (st.base.index > 0 && st.base.index >= h->keep_from)) {
-        why_set(why, 0, "base %llu last %llu, not %llu", (unsigned long long)st.base.index, (unsigned long long)st.last,
-                (unsigned long long)h->last);
+        why_printf(why, "base %llu last %llu, not %llu", (unsigned long long)st.base.index, (unsigned long long)st.last,
+                   (unsigned long long)h->last);
         return false;
     }
     for (raft_index i = st.base.index + 1; i <= st.last; i++) {
@@ -98,7 +98,7 @@ bool log_history_holds(const struct log_history *h, struct log_store *s, struct 
     }
     for (unsigned i = 0; i < st.run_count; i++) {
         if (st.runs[i].term != h->terms[st.runs[i].index]) {
-            why_set(why, 0, "run %u has another term", i);
+            why_printf(why, "run %u has another term", i);
             return false;
         }
     }
@@ -145,7 +145,7 @@ static bool key_holds(struct kv_read_txn *v, raft_index applied, unsigned k, str
     struct view value;
     struct command want;
     struct entry *e;
-    int err;
+    enum err err;
     bool same;
 
     snprintf(key, sizeof key, "%02u", k);
@@ -159,7 +159,7 @@ static bool key_holds(struct kv_read_txn *v, raft_index applied, unsigned k, str
         entry_unref(e);
     }
     if (!same)
-        why_set(why, 0, "key %s at %llu: %s", key, (unsigned long long)applied, err_text(err));
+        why_printf(why, "key %s at %llu: %s", key, (unsigned long long)applied, err_text(err));
     return same;
 }
 
@@ -175,7 +175,7 @@ bool kv_history_holds(struct kv_store *s, raft_index *applied, struct why *why)
     while (at < *applied)
         at += batch_size(at);
     if (at != *applied) {
-        why_set(why, 0, "%llu is in the middle of a batch", (unsigned long long)*applied);
+        why_printf(why, "%llu is in the middle of a batch", (unsigned long long)*applied);
         same = false;
     }
     for (unsigned k = 0; same && k < KEYS; k++)

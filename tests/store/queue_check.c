@@ -65,7 +65,7 @@ static void check_items(const struct queue_index *index, const struct queue_inde
 static struct key_state look_up(const struct queue *q, const struct key_table *table, struct view key)
 {
     MDB_val row;
-    const int err = key_table_get(table, key, &row);
+    const enum err err = key_table_get(table, key, &row);
 
     if (err == ERR_NOT_FOUND)
         return queue_look_up(q, key, NULL);
@@ -84,7 +84,7 @@ static void check_newest_records(struct kv_read_txn *t, struct queue *rebuilt)
     while (queue_index_next(&it, &key, &item)) {
         const struct key_state k = look_up(rebuilt, &t->cursors.records.table, bytes_view(&key));
         struct queued current;
-        const int err = queue_find_current(rebuilt, &k, &current);
+        const enum err err = queue_find_current(rebuilt, &k, &current);
 
         CHECK(err == 0 || err == ERR_NOT_FOUND);
         if (err == 0 || key_has_creation(&k))
@@ -122,7 +122,7 @@ static void check_records(struct kv_read_txn *t)
 static void check_deleted_runs(struct queue_cursor *c)
 {
     unsigned run = 0;
-    int err = queue_cursor_seek(c, view_of_text(""), QUEUE_WITH_DELETED);
+    enum err err = queue_cursor_seek(c, view_of_text(""), QUEUE_WITH_DELETED);
 
     for (; err == 0; err = queue_cursor_step(c)) {
         run = key_exists(&c->at) ? 0 : run + 1;
@@ -154,18 +154,19 @@ typeof(kv_store_open) wrap_kv_store_open __asm__("__wrap_kv_store_open");
 typeof(kv_store_commit) real_kv_store_commit __asm__("__real_kv_store_commit");
 typeof(kv_store_commit) wrap_kv_store_commit __asm__("__wrap_kv_store_commit");
 
-int wrap_kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+enum err wrap_kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out,
+                            struct why *why)
 {
-    const int err = real_kv_store_open(path, max_size, readers, out, why);
+    const enum err err = real_kv_store_open(path, max_size, readers, out, why);
 
     if (err == 0)
         check_store(*out);
     return err;
 }
 
-int wrap_kv_store_commit(struct kv_store *s)
+enum err wrap_kv_store_commit(struct kv_store *s)
 {
-    const int err = real_kv_store_commit(s);
+    const enum err err = real_kv_store_commit(s);
 
     if (err == 0)
         check_store(s);

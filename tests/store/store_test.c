@@ -111,7 +111,7 @@ void roll_back_for_space(struct kv_store *s, struct raft_pos next)
     struct entry *e = set_at(next.index, next.term, "large", large, sizeof large);
     struct command_result result;
     struct rlimit before;
-    int err = 0;
+    enum err err = 0;
 
     signal(SIGXFSZ, SIG_IGN);
     ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &before), 0);
@@ -122,9 +122,10 @@ void roll_back_for_space(struct kv_store *s, struct raft_pos next)
     entry_unref(e);
 }
 
-int apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results)
+enum err apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count,
+                          struct command_result *results)
 {
-    int err = kv_store_apply(s, entries, count, results, NULL, NULL);
+    enum err err = kv_store_apply(s, entries, count, results, NULL, NULL);
 
     return err == 0 ? kv_store_commit(s) : err;
 }

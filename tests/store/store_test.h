@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "../suite.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
@@ -26,7 +27,8 @@ struct entry *command_at(raft_index index, raft_term term, const struct command 
 struct entry *config_at(raft_index index, raft_term term, unsigned members);
 void unref_all(struct entry **entries, unsigned count);
 /* Calls kv_store_apply, and kv_store_commit if it succeeds. */
-int apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results);
+enum err apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count,
+                          struct command_result *results);
 /* Has the open transaction fail for lack of space, with a large set as its next entry. */
 void roll_back_for_space(struct kv_store *s, struct raft_pos next);
 

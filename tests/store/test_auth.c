@@ -56,11 +56,11 @@ static struct verify_store verify(const char *name)
     return verified;
 }
 
-static int try_command(struct command c)
+static enum err try_command(struct command c)
 {
     struct changes *changes = NULL;
     struct entry *e = NULL;
-    int err = 0;
+    enum err err = 0;
 
     c.has_envelope = true;
     c.envelope.history_limit = UINT64_MAX;
@@ -128,10 +128,10 @@ static struct view token(uint8_t number)
 }
 
 /* As the service does it. The error is that of the store. */
-static int try_change(struct auth_change c)
+static enum err try_change(struct auth_change c)
 {
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
-    int err = 0;
+    enum err err = 0;
 
     c.roles = bytes_view(&roles);
     c.permissions = bytes_view(&permissions);

@@ -77,7 +77,7 @@ static void expect_identity(const struct datadir *d, const struct identity *want
     ck_assert_int_eq(got->removed, want->removed);
 }
 
-static void expect_refused(const char *name, int want, const char *word)
+static void expect_refused(const char *name, enum err want, const char *word)
 {
     struct datadir *d = NULL;
     struct why why = {};
@@ -220,7 +220,7 @@ START_TEST(every_corrupt_byte_is_found)
     size = read_text("d/raftd", text, sizeof text);
     for (size_t i = 0; i < size; i++) {
         struct datadir *other = NULL;
-        int err;
+        enum err err;
 
         text[i] ^= 1;
         f = fopen(temp_path("d/raftd"), "w");

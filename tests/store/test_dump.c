@@ -72,7 +72,7 @@ static struct dump_id dump(void)
     return id;
 }
 
-static int load(void)
+static enum err load(void)
 {
     return kv_store_load(to, CLUSTER, temp_path("dump"), &cancel);
 }
@@ -82,7 +82,7 @@ static void expect_same(struct kv_store *a, struct kv_store *b)
     struct kv_read_txn *x, *y;
     struct view key[2], value[2];
     raft_index index[2];
-    int err = 0;
+    enum err err = 0;
 
     ck_assert_int_eq(kv_read_txn_open(a, &x), 0);
     ck_assert_int_eq(kv_read_txn_open(b, &y), 0);
@@ -273,10 +273,10 @@ START_TEST(a_backup_equals_the_snapshot)
 }
 END_TEST
 
-static int restore_file(struct kv_store *into, struct dump_file *f, const struct kv_position *as, struct why *why)
+static enum err restore_file(struct kv_store *into, struct dump_file *f, const struct kv_position *as, struct why *why)
 {
     struct reader *r = dump_file_reader(f);
-    int err = 0;
+    enum err err = 0;
 
     ck_assert(reader_begin_backup(r));
     err = kv_store_restore(into, r, as);

@@ -59,11 +59,11 @@ static void add_table(struct env *e, uint64_t table)
     ck_assert_int_eq(env_write_end(e, txn, env_numbers_put(e, txn, "last table", &table, 1)), 0);
 }
 
-static int read_last_table(struct env *e, uint64_t *table)
+static enum err read_last_table(struct env *e, uint64_t *table)
 {
     struct env_reader *r = NULL;
     MDB_cursor *cursor = NULL;
-    int err = env_read_begin(e, &r);
+    enum err err = env_read_begin(e, &r);
 
     if (err != 0)
         return err;
@@ -77,7 +77,7 @@ static int read_last_table(struct env *e, uint64_t *table)
 struct reading {
     struct env *env;
     atomic_bool has_begun;
-    int err;
+    enum err err;
 };
 
 static void *read_until_last_table(void *arg)

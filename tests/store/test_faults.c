@@ -263,11 +263,11 @@ static void teardown(void)
 
 /* ---- the log ---- */
 
-static int write_log(struct log_store *s, struct log_history *h)
+static enum err write_log(struct log_store *s, struct log_history *h)
 {
     struct entry *entries[HISTORY_BATCH_MAX];
     struct log_write w;
-    int err;
+    enum err err;
 
     log_history_next(h, &w, entries);
     err = log_store_write(s, &w);
@@ -286,9 +286,9 @@ static struct log_store *open_log(void)
 
 /* Writes until the fault occurs. *h is then the acknowledged state, and *next the write in
  * flight. */
-static int write_until_fault(struct log_store *s, struct log_history *h, struct log_history *next)
+static enum err write_until_fault(struct log_store *s, struct log_history *h, struct log_history *next)
 {
-    int err = 0;
+    enum err err = 0;
 
     *next = *h;
     while (err == 0) {
@@ -311,7 +311,7 @@ START_TEST(the_log_reports_each_fault)
     memset(&h, 0, sizeof h);
     for (unsigned round = 0; round < 30 * countof(ways); round++) {
         struct log_store *s = open_log();
-        int err;
+        enum err err;
 
         arm(1 + round / countof(ways), ways[round % countof(ways)]);
         err = write_until_fault(s, &h, &next);
@@ -363,12 +363,12 @@ END_TEST
 
 /* ---- the store ---- */
 
-static int apply(struct kv_store *s, raft_index *applied)
+static enum err apply(struct kv_store *s, raft_index *applied)
 {
     struct entry *entries[HISTORY_BATCH_MAX];
     struct command_result results[HISTORY_BATCH_MAX];
     unsigned count = kv_history_next(*applied, entries);
-    int err = apply_and_commit(s, entries, count, results);
+    enum err err = apply_and_commit(s, entries, count, results);
 
     unref_all(entries, count);
     if (err == 0)
@@ -392,7 +392,7 @@ START_TEST(the_store_reports_each_fault)
 
     for (unsigned round = 0; round < 20 * countof(ways); round++) {
         struct kv_store *s = open_map();
-        int err = 0;
+        enum err err = 0;
 
         arm(1 + round / countof(ways), ways[round % countof(ways)]);
         while (err == 0 && !fault.failed)
@@ -452,13 +452,13 @@ START_TEST(each_flush_reports_a_lost_write)
 }
 END_TEST
 
-static int set_next(struct kv_store *s, raft_index *applied)
+static enum err set_next(struct kv_store *s, raft_index *applied)
 {
     static uint8_t value[3000];
     struct command_result result;
     char key[16];
     struct entry *e;
-    int err;
+    enum err err;
 
     snprintf(key, sizeof key, "%u", (unsigned)*applied);
     e = set_at(*applied + 1, 1, key, value, sizeof value);
@@ -488,7 +488,7 @@ START_TEST(a_quota_counts_as_a_full_disk)
 {
     struct kv_store *s = open_map();
     raft_index applied = 0;
-    int err = 0;
+    enum err err = 0;
 
     ck_assert_uint_gt(kv_store_space(s).for_set, 0);
     quota = 1000000;
@@ -587,7 +587,7 @@ START_TEST(a_large_deletion_is_applied_once)
         struct kv_store *s = open_map();
         struct kv_position position;
         raft_index applied = 0, before = 0;
-        int err = 0;
+        enum err err = 0;
 
         ck_assert_int_eq(kv_store_position(s, &position), 0);
         applied = position.applied.index;
@@ -613,13 +613,13 @@ END_TEST
 
 /* ---- first start, and the identity ---- */
 
-static int start_all(uint32_t step)
+static enum err start_all(uint32_t step)
 {
     struct identity identity = identity_history(step);
     struct datadir *d = NULL;
     struct log_store *log = NULL;
     struct kv_store *kv = NULL;
-    int err = datadir_open(temp_path("d"), "nobody", &d, NULL);
+    enum err err = datadir_open(temp_path("d"), "nobody", &d, NULL);
 
     if (err == 0)
         err = log_store_open(datadir_path(d, DATADIR_LOG), MAP_SIZE, &log, NULL);
@@ -639,7 +639,7 @@ START_TEST(a_start_reports_each_fault)
 
     for (size_t way = 0; way < countof(ways); way++) {
         for (unsigned calls = 1;; calls++) {
-            int err;
+            enum err err;
 
             temp_remove(temp_path("d"));
             arm(calls, ways[way]);
@@ -686,7 +686,7 @@ START_TEST(the_identity_is_old_or_new)
     for (unsigned round = 0; round < 5 * countof(ways); round++) {
         struct identity next = identity_history(step + 1);
         struct datadir *d;
-        int err;
+        enum err err;
 
         ck_assert_int_eq(datadir_open(temp_path("d"), "nobody", &d, NULL), 0);
         arm(1 + round / countof(ways), ways[round % countof(ways)]);

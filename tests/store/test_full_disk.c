@@ -99,7 +99,7 @@ START_TEST(the_log_continues_when_there_is_space_again)
     struct log_write w;
     struct entry *entries[HISTORY_BATCH_MAX];
     struct why why = {};
-    int err = 0;
+    enum err err = 0;
 
     memset(&h, 0, sizeof h);
     ck_assert_int_eq(log_store_open(temp_path("log"), MAP_SIZE, &s, NULL), 0);
@@ -141,7 +141,7 @@ START_TEST(the_store_continues_when_there_is_space_again)
     struct why why;
     raft_index applied = 0, index;
     char key[16];
-    int err = 0;
+    enum err err = 0;
 
     ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &s, NULL), 0);
     fill_disk(100000);
@@ -219,7 +219,7 @@ START_TEST(a_dropped_history_returns_its_space_to_a_full_disk)
     commit_command(s, index,
                    (struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = index, .has_envelope = true});
     for (unsigned commits = 0; kv_store_needs_trim(s); commits++) {
-        const int err = kv_store_commit(s);
+        const enum err err = kv_store_commit(s);
 
         ck_assert(err == 0 || err == ERR_NO_SPACE);
         ck_assert_uint_lt(commits, 100);

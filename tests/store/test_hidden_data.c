@@ -62,10 +62,10 @@ static void flip_near(const char *file, const char *name, size_t offset)
     save(file);
 }
 
-static int open_log(void)
+static enum err open_log(void)
 {
     struct log_store *log = NULL;
-    const int err = log_store_open(temp_path("log"), MAP_SIZE, &log, NULL);
+    const enum err err = log_store_open(temp_path("log"), MAP_SIZE, &log, NULL);
 
     log_store_close(log);
     return err;

@@ -256,7 +256,7 @@ static bool next_change(struct kv_read_txn *t, struct kv_replay **replay, struct
 {
     for (;;) {
         const bool stops_early = *replay != NULL && random_below(50) == 0;
-        int err = *replay == NULL || stops_early ? ERR_NOT_FOUND : kv_replay_next(*replay, out);
+        enum err err = *replay == NULL || stops_early ? ERR_NOT_FOUND : kv_replay_next(*replay, out);
 
         if (err == 0)
             return true;
@@ -592,11 +592,11 @@ START_TEST(a_restore_is_the_compact_revision)
 }
 END_TEST
 
-static raft_index found(int (*find)(struct kv_read_txn *, uint64_t, raft_index *), uint64_t argument)
+static raft_index found(enum err (*find)(struct kv_read_txn *, uint64_t, raft_index *), uint64_t argument)
 {
     struct kv_read_txn *t = read_txn();
     raft_index revision = 0;
-    int err = find(t, argument, &revision);
+    enum err err = find(t, argument, &revision);
 
     kv_read_txn_close(t);
     ck_assert(err == 0 || err == ERR_NOT_FOUND);
@@ -606,13 +606,13 @@ static raft_index found(int (*find)(struct kv_read_txn *, uint64_t, raft_index *
 #define MINUTE_MS UINT64_C(60000)
 #define HOUR_MS   (60 * MINUTE_MS)
 
-static int revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+static enum err revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 {
     return kv_history_revision_at(t, NULL, time_ms, out);
 }
 
 /* The clock shows an hour later. */
-static int compact_revision_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+static enum err compact_revision_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 {
     return kv_history_compact_revision_for_age(t, (struct history_age){.now_ms = time_ms + HOUR_MS, .max_ms = HOUR_MS},
                                                out);
@@ -811,7 +811,7 @@ static raft_index key_at(const char *key, raft_index revision, uint64_t *rows)
     struct budget budget = budget_unlimited();
     struct kv_past *past = kv_past_new(kv_read_txn_tables(t, &budget), revision, (struct key_span){.key = T(key)});
     struct record r;
-    const int err = kv_past_next(past, &r);
+    const enum err err = kv_past_next(past, &r);
 
     ck_assert(err == 0 || err == ERR_NOT_FOUND);
     kv_past_close(past);

@@ -69,12 +69,12 @@ static void delete_key(const char *key)
     apply_to(s, command_at(++applied, 1, &(struct command){.op = COMMAND_DELETE, .key = view_of_text(key)}));
 }
 
-static int get(const char *key)
+static enum err get(const char *key)
 {
     struct kv_read_txn *v = NULL;
     struct view value;
     raft_index index;
-    int err;
+    enum err err;
 
     ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     err = view_get(v, view_of_text(key), &value, &index);
@@ -303,7 +303,7 @@ START_TEST(an_overwritten_record_is_valid_again)
 }
 END_TEST
 
-static int dump(struct kv_store *store, struct dump_id *id)
+static enum err dump(struct kv_store *store, struct dump_id *id)
 {
     static atomic_bool cancel;
 
@@ -536,7 +536,7 @@ START_TEST(a_truncated_file_ends_the_process_with_a_message)
         s = open_at("kv");
         if (truncate(temp_path("kv/data.mdb"), 8192) != 0) /* only LMDB's two meta pages are left */
             _exit(2);
-        get("a");
+        (void)get("a");
         _exit(3);
     }
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
@@ -576,7 +576,7 @@ START_TEST(a_scrub_finds_each_corrupt_record)
 {
     struct bytes after;
     unsigned looked = 0, total = 0, bad = 0;
-    int err = 0;
+    enum err err = 0;
 
     bytes_init(&after, COMMAND_KEY_MAX);
     for (unsigned i = 0; i < 300; i++) {

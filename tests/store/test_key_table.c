@@ -66,10 +66,10 @@ static void put(struct view key, uint32_t value)
     memcpy(room, &value, sizeof value);
 }
 
-static int append(struct view key, uint32_t value)
+static enum err append(struct view key, uint32_t value)
 {
     uint8_t *room = NULL;
-    const int err = key_cursor_append(&cursor, key, sizeof value, &room);
+    const enum err err = key_cursor_append(&cursor, key, sizeof value, &room);
 
     if (err == 0)
         memcpy(room, &value, sizeof value);
@@ -97,15 +97,15 @@ static uint64_t keys(void)
     return count;
 }
 
-static int accept_any(void *, struct view, const MDB_val *)
+static enum err accept_any(void *, struct view, const MDB_val *)
 {
     return 0;
 }
 
 /* As a reader does it. */
-static int get(struct view key, MDB_val *value)
+static enum err get(struct view key, MDB_val *value)
 {
-    const int err = key_table_get(&table, key, value);
+    const enum err err = key_table_get(&table, key, value);
 
     return err == ERR_NOT_FOUND ? key_table_confirm_absent(&table, key, accept_any, NULL) : err;
 }
@@ -162,7 +162,7 @@ static void choose_key(struct item *out, size_t most)
     }
 }
 
-static void check_at(int err, unsigned at)
+static void check_at(enum err err, unsigned at)
 {
     CHECK(err == (at < model_count ? 0 : ERR_NOT_FOUND));
     if (at < model_count) {
@@ -375,7 +375,7 @@ static struct view corrupt_key(unsigned i)
 static void check_corruption_is_noticed(void)
 {
     unsigned noticed = 0, walked = 0;
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned i = 0; i < CORRUPT_KEYS; i++) {
         MDB_val value;

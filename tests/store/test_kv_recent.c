@@ -34,9 +34,9 @@ static void teardown(void)
     temp_remove(temp_path(""));
 }
 
-static int try_apply(struct entry *e, struct command_result *result)
+static enum err try_apply(struct entry *e, struct command_result *result)
 {
-    int err = kv_store_apply(s, &e, 1, result, NULL, NULL);
+    enum err err = kv_store_apply(s, &e, 1, result, NULL, NULL);
 
     applied += err == 0;
     entry_unref(e);
@@ -67,7 +67,7 @@ static void expect(const char *key, const char *value, raft_index index)
 {
     struct bytes got;
     raft_index changed = 0, as_of = 0;
-    int err = 0;
+    enum err err = 0;
 
     bytes_init(&got, 100);
     err = store_get(s, view_of_text(key), &got, &changed, &as_of);
@@ -78,7 +78,7 @@ static void expect(const char *key, const char *value, raft_index index)
     bytes_clear(&got);
 }
 
-static void expect_in_view(const char *key, int expected)
+static void expect_in_view(const char *key, enum err expected)
 {
     struct kv_read_txn *v = NULL;
     struct view value;
@@ -268,7 +268,7 @@ static void *read_rising(void *arg)
     for (unsigned n = 0; responded < ROUNDS; n++) {
         raft_index least = responded, changed = 0, as_of = 0, content = 0;
         char key[2] = {(char)('0' + n % KEYS), '\0'};
-        int err = 0;
+        enum err err = 0;
 
         bytes_reset(&value);
         err = store_get(s, view_of_text(key), &value, &changed, &as_of);

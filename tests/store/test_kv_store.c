@@ -82,7 +82,7 @@ static void expect(struct kv_read_txn *v, const char *key, const char *value, ra
 {
     struct view got;
     raft_index at;
-    int err = view_get(v, view_of_text(key), &got, &at);
+    enum err err = view_get(v, view_of_text(key), &got, &at);
 
     if (value == NULL) {
         ck_assert_int_eq(err, ERR_NOT_FOUND);
@@ -325,7 +325,7 @@ START_TEST(read_transactions_are_limited_and_reused)
     struct kv_read_txn *views[64], *v;
     struct kv_stats stats;
     unsigned n = 0;
-    int err = 0;
+    enum err err = 0;
 
     while (n < 64 && (err = kv_read_txn_open(s, &views[n])) == 0)
         n++;
@@ -350,7 +350,7 @@ static void expect_next(struct kv_read_txn *v, const char *key)
 {
     struct view k, value;
     raft_index index;
-    int err = read_txn_next(v, &k, &value, &index);
+    enum err err = read_txn_next(v, &k, &value, &index);
 
     if (key == NULL) {
         ck_assert_int_eq(err, ERR_NOT_FOUND);
@@ -558,10 +558,10 @@ static void apply_out_of_order(raft_index index)
 
     if (freopen("/dev/null", "w", stderr) == NULL || kv_store_open(temp_path("other"), MAP_SIZE, 1, &other, NULL) != 0)
         _exit(1);
-    apply_and_commit(other, &e, 1, &result);
+    (void)apply_and_commit(other, &e, 1, &result);
     entry_unref(e);
     e = noop_at(1, 1);
-    apply_and_commit(other, &e, 1, &result);
+    (void)apply_and_commit(other, &e, 1, &result);
     _exit(0);
 }
 

@@ -118,7 +118,7 @@ static void teardown(void)
 
 static void note_fault(void *, const char *fault)
 {
-    why_set(&why, 0, "%s", fault);
+    why_printf(&why, "%s", fault);
 }
 
 static unsigned faults_of_store(void)
@@ -189,7 +189,7 @@ START_TEST(both_lines_apply_many_changes_and_keep_a_piece_of_history_in_one_page
 }
 END_TEST
 
-static int delete_page_header(void *context, MDB_txn *txn)
+static enum err delete_page_header(void *context, MDB_txn *txn)
 {
     MDB_val key = env_val(view_of_text("page.header"));
 

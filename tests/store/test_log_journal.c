@@ -611,7 +611,7 @@ START_TEST(a_forged_record_of_a_future_generation_is_ignored)
 }
 END_TEST
 
-static void write_one(raft_term term, raft_index first, unsigned count, size_t size, int expected)
+static void write_one(raft_term term, raft_index first, unsigned count, size_t size, enum err expected)
 {
     static uint8_t value[JOURNAL_RECORD_MAX + 1];
     struct entry *entries[1000];
@@ -808,7 +808,7 @@ static void *read_all_the_time(void *arg)
     unsigned count = 0;
 
     for (raft_index first = 1; !atomic_load(&over); first += 1 + count) {
-        int err = log_store_read(s, first, first + 99, UINT64_MAX, 100, entries, &count);
+        enum err err = log_store_read(s, first, first + 99, UINT64_MAX, 100, entries, &count);
 
         if (err != 0) {
             ck_assert_int_eq(err, ERR_NOT_FOUND);

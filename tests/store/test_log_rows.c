@@ -116,11 +116,11 @@ static void delete_before(raft_index index)
     write_model((struct log_write){.first = model.last + 1, .keep_from = index, .frees_space = true});
 }
 
-static int read_one(raft_index index)
+static enum err read_one(raft_index index)
 {
     struct entry *e = NULL;
     unsigned count = 0;
-    const int err = log_store_read(s, index, index, 1, 1, &e, &count);
+    const enum err err = log_store_read(s, index, index, 1, 1, &e, &count);
 
     entry_unref(e);
     return err;

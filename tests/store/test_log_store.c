@@ -94,11 +94,11 @@ static void expect_read(raft_index first, raft_index last, raft_term term)
     unref_all(out, count);
 }
 
-static int read_one(raft_index index)
+static enum err read_one(raft_index index)
 {
     struct entry *out;
     unsigned count = 0;
-    int err = log_store_read(s, index, index, 1, 1, &out, &count);
+    enum err err = log_store_read(s, index, index, 1, 1, &out, &count);
 
     if (err == 0)
         entry_unref(out);
@@ -534,7 +534,7 @@ START_TEST(an_environment_of_another_kind_is_refused)
 }
 END_TEST
 
-static int open_as_release(unsigned newest, struct why *why)
+static enum err open_as_release(unsigned newest, struct why *why)
 {
     const struct env_options release = {.kind = "raftdlog",
                                         .newest = newest,
@@ -543,7 +543,7 @@ static int open_as_release(unsigned newest, struct why *why)
                                         .table_count = 1,
                                         .tables = {{"entries", MDB_INTEGERKEY, 0}}};
     struct env *e = NULL;
-    int err = env_open(temp_path("raised"), &release, &e, why);
+    enum err err = env_open(temp_path("raised"), &release, &e, why);
 
     env_close(e);
     return err;
@@ -603,7 +603,7 @@ START_TEST(a_full_address_space_is_ERR_NO_SPACE_and_changes_nothing)
     struct log_store *small;
     struct entry *e;
     struct log_write w = {.hard = {.term = 1}, .entries = &e};
-    int err = 0;
+    enum err err = 0;
 
     ck_assert_int_eq(log_store_open(temp_path("small"), 1 << 20, &small, NULL), 0);
     for (raft_index i = 1; err == 0; i++) {

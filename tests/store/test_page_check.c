@@ -250,7 +250,7 @@ START_TEST(a_commit_in_progress_does_not_stop_the_check)
 }
 END_TEST
 
-static int check_range(uint64_t from, uint64_t to)
+static enum err check_range(uint64_t from, uint64_t to)
 {
     uint64_t page = 0;
 
@@ -340,7 +340,7 @@ static atomic_bool is_written;
 
 static void *check_until_written(void *unused)
 {
-    int err = 0;
+    enum err err = 0;
 
     do {
         err = check_range(0, UINT64_MAX);

@@ -103,7 +103,7 @@ static struct page read_page(const struct page_query *q, unsigned limit)
     struct history_change c;
     struct kv_page *p = NULL;
     bool are_values_right = true;
-    int err = kv_page_open(t, &budget, q, &p);
+    enum err err = kv_page_open(t, &budget, q, &p);
 
     ck_assert_int_eq(err, 0);
     for (; (err = kv_page_next(p, &c)) == 0 && page.count < limit; page.count++) {
@@ -178,7 +178,7 @@ static raft_index revision_at(uint64_t time_ms)
 {
     struct kv_read_txn *t = read_txn();
     raft_index revision = 0;
-    const int err = kv_history_revision_at(t, &budget, time_ms, &revision);
+    const enum err err = kv_history_revision_at(t, &budget, time_ms, &revision);
 
     kv_read_txn_close(t);
     ck_assert(err == 0 || err == ERR_NOT_FOUND);

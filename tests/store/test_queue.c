@@ -199,7 +199,7 @@ static void compare_scans(struct readers r, unsigned direction)
     const struct kv_tables *a = kv_read_txn_tables(r.store, NULL), *b = kv_read_txn_tables(r.plain, NULL);
     struct record found, expected, single;
     bool is_equal = true;
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned flags = direction; is_equal && err == 0; flags |= KV_FIND_NEXT) {
         err = b->find(b->context, view_of("", 0), flags, &expected);
@@ -211,7 +211,7 @@ static void compare_scans(struct readers r, unsigned direction)
     ck_assert(is_equal && err == ERR_NOT_FOUND);
 }
 
-static int accept_row(void *, const struct history_row *, const struct record *)
+static enum err accept_row(void *, const struct history_row *, const struct record *)
 {
     return 0;
 }
@@ -226,7 +226,7 @@ static void compare_searches(struct readers r)
 
     for (unsigned i = 0; i < 3 * (KEYS + 200) && is_equal; i++) {
         struct record found, expected;
-        const int err = b->find(b->context, key_of(i / 3), flags[i % 3], &expected);
+        const enum err err = b->find(b->context, key_of(i / 3), flags[i % 3], &expected);
 
         is_equal = a->find(a->context, key_of(i / 3), flags[i % 3], &found) == err &&
                    (err != 0 || view_equal(found.key, expected.key));
@@ -645,7 +645,7 @@ static unsigned items_visited_by_find(unsigned i, unsigned direction)
     ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
     const struct kv_tables *tables = kv_read_txn_tables(t, NULL);
     items_visited = 0;
-    const int err = tables->find(tables->context, key_of(i), direction, &found);
+    const enum err err = tables->find(tables->context, key_of(i), direction, &found);
     kv_read_txn_close(t);
     ck_assert(err == 0 || err == ERR_NOT_FOUND);
     return items_visited;
@@ -718,7 +718,7 @@ static uint64_t io_counter(const char *name)
 static uint64_t calls_of_commit(struct kv_store *s)
 {
     const uint64_t before = io_counter("syscw:");
-    const int err = kv_store_commit(s);
+    const enum err err = kv_store_commit(s);
     const uint64_t calls = io_counter("syscw:") - before;
 
     ck_assert_int_eq(err, 0);
@@ -809,7 +809,7 @@ static void *read_pairs(void *mismatches)
     while (!stops) {
         struct record first = {}, second = {};
         struct kv_read_txn *t = NULL;
-        int err = kv_read_txn_open(store, &t);
+        enum err err = kv_read_txn_open(store, &t);
 
         if (err == 0)
             err = kv_read_txn_get(t, view_of_text("key-00000-"), &first);
@@ -885,11 +885,11 @@ static void flip_bits_near(const char *text, int offset, uint8_t bits)
     ck_assert_uint_gt(found, 0);
 }
 
-static int scrub(void)
+static enum err scrub(void)
 {
     struct bytes after = {.limit = BYTES_NO_LIMIT};
     unsigned checked = 0;
-    const int err = kv_store_scrub(store, &after, KEYS + 1, UINT64_MAX, &checked);
+    const enum err err = kv_store_scrub(store, &after, KEYS + 1, UINT64_MAX, &checked);
 
     bytes_clear(&after);
     return err;
@@ -964,7 +964,7 @@ START_TEST(a_corrupt_key_does_not_let_a_creation_overtake_rows)
 {
     struct kv_read_txn *t = NULL;
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     open_both(FORMAT_QUEUED, SMALL_QUOTA);
     set(KEYS, 100);
@@ -990,7 +990,7 @@ static void erase_in_corrupt_store(unsigned i)
                               .envelope = {.history_limit = UINT64_MAX, .elapsed_ms = last}};
     struct entry *e = command_at(store->state.applied.index + 1, 1, &c);
     struct command_result result;
-    const int err = apply_and_commit(store, &e, 1, &result);
+    const enum err err = apply_and_commit(store, &e, 1, &result);
 
     ck_assert(err == 0 || err == ERR_CORRUPT);
     entry_unref(e);
@@ -1009,7 +1009,7 @@ START_TEST(a_corrupt_hidden_row_causes_errors_but_no_abort)
     ck_assert_int_eq(scrub(), ERR_CORRUPT);
     for (unsigned i = 0; i < 60; i++)
         erase_in_corrupt_store(i);
-    const int err = kv_store_commit(store);
+    const enum err err = kv_store_commit(store);
     ck_assert(err == 0 || err == ERR_CORRUPT);
 }
 END_TEST

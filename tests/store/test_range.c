@@ -243,11 +243,11 @@ static void move_on(struct list *l)
     kv_range_move(l->range, l->txn, &l->budget);
 }
 
-static void expect_next(struct list *l, int (*read)(struct kv_range *, struct record *), unsigned number)
+static void expect_next(struct list *l, enum err (*read)(struct kv_range *, struct record *), unsigned number)
 {
     const raft_index revision = l->state->keys[number];
     struct record r;
-    int err = read(l->range, &r);
+    enum err err = read(l->range, &r);
 
     for (unsigned tries = 0; err == ERR_TIMEOUT && tries < 1000; tries++) {
         move_on(l);
@@ -716,7 +716,7 @@ static bool names_corrupt_key(struct view end)
     struct kv_read_txn *t = read_txn();
     struct kv_range *range = NULL;
     struct record r = {};
-    int err = kv_range_open(t, NULL, &query, &range);
+    enum err err = kv_range_open(t, NULL, &query, &range);
 
     while (err == 0)
         err = kv_range_next(range, &r);

@@ -287,10 +287,10 @@ START_TEST(a_snapshot_includes_a_restore_in_progress)
 }
 END_TEST
 
-static int restore_file(struct kv_store *into, struct dump_file *f, const struct kv_position *as, struct why *why)
+static enum err restore_file(struct kv_store *into, struct dump_file *f, const struct kv_position *as, struct why *why)
 {
     struct reader *r = dump_file_reader(f);
-    int err = 0;
+    enum err err = 0;
 
     ck_assert(reader_begin_backup(r));
     err = kv_store_restore(into, r, as);

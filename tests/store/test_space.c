@@ -155,7 +155,7 @@ static void expect_all(void)
     ck_assert_int_eq(kv_store_commit(s), 0);
     ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     for (unsigned key = 0; key < KEYS; key++) {
-        int err;
+        enum err err;
 
         name_of(key, name);
         err = view_get(v, view_of_text(name), &value, &index);

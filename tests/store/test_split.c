@@ -194,10 +194,10 @@ static void open_env(long page)
     ck_assert_uint_eq(env->page_size, page_size());
 }
 
-static int change_row(MDB_cursor *c, const struct row *r)
+static enum err change_row(MDB_cursor *c, const struct row *r)
 {
     MDB_val key = env_val(key_of(r)), value = env_val(value_of(r));
-    int err = 0;
+    enum err err = 0;
 
     if (r->deletes) {
         CHECK(mdb_cursor_get(c, &key, NULL, MDB_SET) == 0);
@@ -210,10 +210,10 @@ static int change_row(MDB_cursor *c, const struct row *r)
     return err;
 }
 
-static int change_rows(void *wholes, MDB_txn *txn)
+static enum err change_rows(void *wholes, MDB_txn *txn)
 {
     MDB_cursor *c = NULL;
-    int err = env_error(env, mdb_cursor_open(txn, env_table(env, 0), &c));
+    enum err err = env_error(env, mdb_cursor_open(txn, env_table(env, 0), &c));
 
     for (unsigned i = 0; err == 0 && i < planned; i++)
         err = change_row(c, &plan[i]);
@@ -225,7 +225,7 @@ static int change_rows(void *wholes, MDB_txn *txn)
 static void write_plan(void)
 {
     unsigned wholes = 0;
-    const int err = env_write(env, change_rows, &wholes);
+    const enum err err = env_write(env, change_rows, &wholes);
 
     if (err != 0)
         ck_abort_msg("a valid transaction has failed: %s", env_error_text(err));
@@ -412,7 +412,7 @@ static void apply_plan(struct placing where)
 {
     static struct entry *entries[PLAN_MAX];
     static struct command_result results[PLAN_MAX];
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned i = 0; i < planned; i++)
         entries[i] = entry_of(&plan[i], where);

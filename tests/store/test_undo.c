@@ -249,7 +249,7 @@ static void compare_keys(void)
     for (unsigned key = 0; key < KEYS; key++) {
         const struct state *state = &model[last][key];
         struct record r = {};
-        const int err = tables->find(tables->context, key_of(key), KV_FIND_VERIFIED, &r);
+        const enum err err = tables->find(tables->context, key_of(key), KV_FIND_VERIFIED, &r);
 
         ck_assert_int_eq(err, state->value != 0 ? 0 : ERR_NOT_FOUND);
         ck_assert(err != 0 || (r.revision == state->changed && view_equal(r.value, view_of(&state->value, 1))));
@@ -331,9 +331,9 @@ struct search {
 };
 
 /* Goes on with the next page when one has ended. */
-static int next_found(struct search *search, struct history_change *out)
+static enum err next_found(struct search *search, struct history_change *out)
 {
-    int err = kv_replay_next(search->replay, out);
+    enum err err = kv_replay_next(search->replay, out);
 
     while (err == ERR_NOT_FOUND && kv_replay_rest(search->replay, &search->query.end)) {
         ck_assert_uint_eq(search->query.end.number, 0);

@@ -13,7 +13,7 @@ static struct command a_set(const char *key, const char *value)
     return (struct command){.op = COMMAND_SET, .key = view_of_text(key), .value = view_of_text(value)};
 }
 
-static int decode_entry(const struct entry *e, struct command *out)
+static enum err decode_entry(const struct entry *e, struct command *out)
 {
     return command_decode(entry_payload(e), out);
 }

@@ -47,12 +47,12 @@ static struct bytes a_dump(const char *const *keys, unsigned count)
 
 /* Reads a dump that is fed `piece` bytes at a time: 0 and how many records it has, or the error;
  * ERR_CLOSED: it needs more bytes than there are. */
-static int read_in_pieces(struct view in, size_t piece, unsigned *records)
+static enum err read_in_pieces(struct view in, size_t piece, unsigned *records)
 {
     struct reader *d = reader_of_pieces(&(struct pieces){in, piece});
     struct record r;
     bool right = true;
-    int err = 0;
+    enum err err = 0;
 
     dump_read_header(d);
     for (*records = 0; reader_next(d, &r); ++*records)
@@ -366,7 +366,7 @@ static struct chunk a_chunk(void)
                           .bytes = view_of_text("some bytes")};
 }
 
-static int chunk_through(struct chunk in, struct chunk *out, struct bytes *b)
+static enum err chunk_through(struct chunk in, struct chunk *out, struct bytes *b)
 {
     bytes_init(b, 1 << 20);
     chunk_encode(&in, b);

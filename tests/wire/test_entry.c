@@ -120,7 +120,7 @@ START_TEST(each_flipped_bit_is_found)
     for (uint32_t bit = 0; bit < e->size * 8; bit++) {
         struct view in = view_of(copy, e->size);
         struct entry *out = NULL;
-        int err;
+        enum err err;
 
         memcpy(copy, e->bytes, e->size);
         copy[bit / 8] ^= (uint8_t)(1 << bit % 8);

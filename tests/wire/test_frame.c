@@ -117,11 +117,11 @@ START_TEST(a_hello_comes_back_as_it_was)
 END_TEST
 
 /* Decodes a hello with one integer of its encoding replaced. */
-static int hello_with(size_t at, uint64_t value, size_t width)
+static enum err hello_with(size_t at, uint64_t value, size_t width)
 {
     struct hello h = a_hello();
     struct bytes b;
-    int err;
+    enum err err;
 
     bytes_init(&b, FRAME_GREETING_MAX);
     hello_encode(&h, &b);

@@ -27,7 +27,7 @@ static struct members three(void)
     return m;
 }
 
-static int decode(const struct bytes *b, struct members *out)
+static enum err decode(const struct bytes *b, struct members *out)
 {
     return members_decode(bytes_view(b), out);
 }

@@ -76,7 +76,7 @@ static struct raft_message an_append(raft_index prev, raft_term prev_term, unsig
     };
 }
 
-static int decode(void)
+static enum err decode(void)
 {
     return message_decode(bytes_view(&out), in);
 }
@@ -202,7 +202,7 @@ START_TEST(an_append_brings_its_entries)
 }
 END_TEST
 
-static int add_piece(struct bytes *collected, const struct entry *e, uint32_t begin_at, uint32_t end_at)
+static enum err add_piece(struct bytes *collected, const struct entry *e, uint32_t begin_at, uint32_t end_at)
 {
     bytes_reset(&out);
     entry_pieces_encode_offset(begin_at, &out);
@@ -210,7 +210,7 @@ static int add_piece(struct bytes *collected, const struct entry *e, uint32_t be
     return entry_pieces_add(collected, bytes_view(&out));
 }
 
-static int end_pieces(struct bytes *collected)
+static enum err end_pieces(struct bytes *collected)
 {
     const struct raft_message m = an_append(10, 2, 1);
 
@@ -264,10 +264,10 @@ END_TEST
 
 /* Decodes an append of these two entries after (10, 2) in a message of term 9; it must be left
  * cleared if it fails. */
-static int decode_two(struct entry *a, struct raft_pos at, struct entry *b, struct raft_pos bt)
+static enum err decode_two(struct entry *a, struct raft_pos at, struct entry *b, struct raft_pos bt)
 {
     struct raft_message m = an_append(10, 2, 2);
-    int err;
+    enum err err;
 
     bytes_reset(&out);
     message_encode(&m, &out);

@@ -127,7 +127,7 @@ void api_archive_report(struct exchange *x)
         return;
     }
 
-    const int err = service_report_archive(x->api->node, &report);
+    const enum err err = service_report_archive(x->api->node, &report);
     if (err == ERR_INVALID)
         response_send_error(x->request, 409, "conflict", "this server is not a member of cluster %" PRIu64,
                             report.cluster);

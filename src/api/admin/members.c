@@ -88,7 +88,7 @@ void api_members_add(struct exchange *x)
 static bool take_member(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
     size_t size = 0;
-    int err = text_percent_decode(x->rest, (uint8_t *)name, MEMBER_NAME_MAX - 1, &size);
+    enum err err = text_percent_decode(x->rest, (uint8_t *)name, MEMBER_NAME_MAX - 1, &size);
 
     if (err != 0 || size == 0 || memchr(name, '\0', size) != NULL) {
         response_send_invalid(x->request, "a member name must be 1 to %d bytes", MEMBER_NAME_MAX - 1);

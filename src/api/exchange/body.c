@@ -28,7 +28,7 @@ void body_refuse_incomplete(struct http_request *request)
         response_send_invalid(request, "the body is malformed or incomplete");
 }
 
-static void refuse(struct http_request *request, struct body_limit limit, int err)
+static void refuse(struct http_request *request, struct body_limit limit, enum err err)
 {
     if (err == ERR_TOO_LONG)
         refuse_length(request, limit);
@@ -43,7 +43,7 @@ bool body_is_announced(const struct exchange *x)
 
 bool body_receive(struct exchange *x, struct body_limit limit)
 {
-    int err = http_body_receive(x->request, limit.bytes);
+    enum err err = http_body_receive(x->request, limit.bytes);
 
     if (err != 0)
         refuse(x->request, limit, err);
@@ -63,9 +63,10 @@ bool body_receive_value(struct exchange *x)
 
 /* ---- in pieces ---- */
 
-static int read_within_limit(const struct body_stream *stream, uint64_t offset, void *out, size_t size, size_t *got)
+static enum err read_within_limit(const struct body_stream *stream, uint64_t offset, void *out, size_t size,
+                                  size_t *got)
 {
-    int err;
+    enum err err;
 
     if (http_body_exceeds(stream->x->request, stream->limit.bytes))
         return ERR_TOO_LONG;

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "api/exchange/exchange.h"
+#include "base/err.h"
 #include "wire/reader.h"
 
 struct body_limit {
@@ -33,7 +34,7 @@ struct body_stream {
     /* Called after each piece, to reserve memory for the bytes received so far. It returns false if
      * the memory is not granted. The pointer may be NULL. */
     bool (*claim)(struct exchange *x, uint64_t received_bytes);
-    int err; /* the result of http_body_receive, or ERR_NO_RESOURCES if `claim` failed */
+    enum err err; /* the result of http_body_receive, or ERR_NO_RESOURCES if `claim` failed */
 };
 /* Returns a reader for the body. If the reader fails with ERR_CLOSED, the handler must respond with
  * body_stream_refuse. */

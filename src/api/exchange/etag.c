@@ -88,7 +88,7 @@ enum tag_match etag_list_match(const char *list, uint64_t revision)
     return tags.has_wanted ? TAG_MATCHES : TAG_OTHER;
 }
 
-int etag_parse(const char *value, uint64_t *revision)
+enum err etag_parse(const char *value, uint64_t *revision)
 {
     const struct tag_summary tags = summarise(value, NO_REVISION);
 
@@ -100,7 +100,7 @@ int etag_parse(const char *value, uint64_t *revision)
 
 /* ---- the condition of a write ---- */
 
-static int condition_of_match(const char *list, enum command_condition *condition, uint64_t *expected)
+static enum err condition_of_match(const char *list, enum command_condition *condition, uint64_t *expected)
 {
     const struct tag_summary tags = summarise(list, NO_REVISION);
 
@@ -116,7 +116,7 @@ static int condition_of_match(const char *list, enum command_condition *conditio
     return 0;
 }
 
-static int condition_of_none_match(const char *list, enum command_condition *condition, uint64_t *expected)
+static enum err condition_of_none_match(const char *list, enum command_condition *condition, uint64_t *expected)
 {
     const struct tag_summary tags = summarise(list, NO_REVISION);
 
@@ -133,8 +133,8 @@ static int condition_of_none_match(const char *list, enum command_condition *con
     return 0;
 }
 
-int etag_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
-                         uint64_t *expected)
+enum err etag_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
+                              uint64_t *expected)
 {
     if (if_match != NULL && if_none_match != NULL)
         return ERR_INVALID;

@@ -11,6 +11,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "wire/command.h"
 
 enum tag_match { TAG_OTHER, TAG_MATCHES, TAG_MALFORMED };
@@ -19,7 +20,7 @@ enum tag_match etag_list_match(const char *list, uint64_t revision);
 
 /* Parses a header that has one tag. Sets *revision to 0 for a foreign tag. Returns ERR_INVALID if
  * the header is malformed. */
-int etag_parse(const char *value, uint64_t *revision);
+enum err etag_parse(const char *value, uint64_t *revision);
 
 /* Converts the headers, which are NULL if absent, into the condition of a write. Returns
  * ERR_INVALID if both headers are present, a list is malformed, or If-None-Match has a foreign tag.
@@ -27,8 +28,8 @@ int etag_parse(const char *value, uint64_t *revision);
  * A header may list several tags, but the condition of a write can name only one revision. If the
  * write fails, pass the key's actual revision to etag_conditions_hold. If that returns true, repeat
  * the write with that revision as its condition. */
-int etag_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
-                         uint64_t *expected);
+enum err etag_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
+                              uint64_t *expected);
 /* Returns whether a key at `revision` satisfies the headers. `revision` is 0 for a missing key. */
 bool etag_conditions_hold(const char *if_match, const char *if_none_match, uint64_t revision);
 

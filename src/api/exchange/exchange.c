@@ -120,7 +120,7 @@ bool exchange_has_condition(const struct exchange *x)
 }
 
 /* `err`: of decoding the key that the error is to call `name`. */
-static bool key_has_decoded(struct exchange *x, int err, const char *name)
+static bool key_has_decoded(struct exchange *x, enum err err, const char *name)
 {
     if (err == ERR_TOO_LONG)
         response_send_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the maximum key size", name,
@@ -133,7 +133,7 @@ static bool key_has_decoded(struct exchange *x, int err, const char *name)
 bool exchange_key_of_path(struct exchange *x)
 {
     size_t size = 0;
-    const int err = text_percent_decode(x->rest, x->key_bytes, x->key_capacity, &size);
+    const enum err err = text_percent_decode(x->rest, x->key_bytes, x->key_capacity, &size);
 
     if (err == 0)
         x->key = view_of(x->key_bytes, size);

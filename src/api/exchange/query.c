@@ -69,7 +69,7 @@ bool query_take(struct view *rest, const char *name, struct view *value)
     return false;
 }
 
-int query_flag(struct view query, const char *name, bool *out)
+enum err query_flag(struct view query, const char *name, bool *out)
 {
     struct view value;
 
@@ -83,7 +83,7 @@ int query_flag(struct view query, const char *name, bool *out)
 }
 
 /* ERR_INVALID, ERR_TOO_LONG. */
-static int parse_digits(struct view text, uint64_t max, uint64_t *out)
+static enum err parse_digits(struct view text, uint64_t max, uint64_t *out)
 {
     char digits[24];
 
@@ -92,11 +92,11 @@ static int parse_digits(struct view text, uint64_t max, uint64_t *out)
     return text_u64(digits, max, out);
 }
 
-int query_number(struct view query, const char *name, uint64_t max, uint64_t *out)
+enum err query_number(struct view query, const char *name, uint64_t max, uint64_t *out)
 {
     struct view value;
     uint64_t number = 0;
-    int err;
+    enum err err;
 
     if (!text_query(query, name, &value))
         return 0;
@@ -109,10 +109,10 @@ int query_number(struct view query, const char *name, uint64_t max, uint64_t *ou
     return 0;
 }
 
-int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
+enum err query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
 {
     size_t length = 0, raw_at = 0;
-    int err = text_percent_decode(raw, out, size, &length);
+    enum err err = text_percent_decode(raw, out, size, &length);
 
     if (err != 0)
         return err;
@@ -126,7 +126,7 @@ int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
     return 0;
 }
 
-int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
+enum err query_time(struct view value, uint64_t max_ms, uint64_t *ms)
 {
     uint8_t bytes[QUERY_TIME_MAX_BYTES];
     char text[QUERY_TIME_MAX_BYTES + 1];
@@ -139,7 +139,7 @@ int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
     return text_seconds_to_ms(text, max_ms, ms);
 }
 
-int query_as_of(struct view value, struct service_as_of *out, struct why *why)
+enum err query_as_of(struct view value, struct service_as_of *out, struct why *why)
 {
     uint8_t bytes[QUERY_TIME_MAX_BYTES];
     struct view text;
@@ -159,7 +159,7 @@ int query_as_of(struct view value, struct service_as_of *out, struct why *why)
     return 0;
 }
 
-int query_page(struct view value, struct service_page *out)
+enum err query_page(struct view value, struct service_page *out)
 {
     struct service_page page = {.passed = PAGE_ALL_PASSED};
     struct view passed = value;
@@ -211,11 +211,11 @@ static void explain_unknown(struct view name, const char *known, struct why *why
     const int quoted = (int)MIN(name.size, QUOTED_NAME_MAX);
 
     if (meant.size > 0)
-        (void)why_set(why, ERR_INVALID, "unknown parameter \"%.*s\": did you mean %.*s?", quoted,
-                      (const char *)name.data, (int)meant.size, (const char *)meant.data);
+        why_printf(why, "unknown parameter \"%.*s\": did you mean %.*s?", quoted, (const char *)name.data,
+                   (int)meant.size, (const char *)meant.data);
     else
-        (void)why_set(why, ERR_INVALID, "unknown parameter \"%.*s\": this request takes %s", quoted,
-                      (const char *)name.data, known[0] != '\0' ? known : "none");
+        why_printf(why, "unknown parameter \"%.*s\": this request takes %s", quoted, (const char *)name.data,
+                   known[0] != '\0' ? known : "none");
 }
 
 bool query_has_only(struct view query, const char *known, struct why *why)
@@ -240,7 +240,7 @@ bool query_has_only_with(struct view query, const char *known, const char *repea
         if (repeated != NULL && view_equal(name, view_of_text(repeated)))
             continue;
         if (text_copy(text, sizeof text, name) == 0 && query_has(query, text)) {
-            (void)why_set(why, ERR_INVALID, "%s is given more than once", text);
+            why_printf(why, "%s is given more than once", text);
             return false;
         }
     }

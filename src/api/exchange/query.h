@@ -17,25 +17,25 @@ bool query_has(struct view query, const char *name);
 bool query_take(struct view *rest, const char *name, struct view *value);
 /* Parses a boolean parameter. It is true without a value or with 1, true or yes, and false if it is
  * absent or has the value 0, false or no. Returns ERR_INVALID for any other value. */
-int query_flag(struct view query, const char *name, bool *out);
+enum err query_flag(struct view query, const char *name, bool *out);
 /* Parses a parameter whose value is a number from 1 to `max`. Leaves *out unchanged if the
  * parameter is absent. Fails with ERR_INVALID or ERR_TOO_LONG. */
-int query_number(struct view query, const char *name, uint64_t max, uint64_t *out);
+enum err query_number(struct view query, const char *name, uint64_t max, uint64_t *out);
 
 /* Percent-decodes a value once, strictly. "+" is a space, as in forms and curl --data-urlencode.
  * Fails with ERR_MALFORMED or ERR_TOO_LONG. */
-int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value);
+enum err query_decode(struct view raw, uint8_t *out, size_t size, struct view *value);
 /* Parses a duration: digits followed by ms, s, m or h. The default unit is seconds. Fails with
  * ERR_INVALID or ERR_TOO_LONG. */
-int query_time(struct view value, uint64_t max_ms, uint64_t *ms);
+enum err query_time(struct view value, uint64_t max_ms, uint64_t *ms);
 /* Parses a decimal revision or a timestamp (base/timestamp.h). Fails with ERR_INVALID, and then
  * sets *why to the cause. */
-int query_as_of(struct view value, struct service_as_of *out, struct why *why);
+enum err query_as_of(struct view value, struct service_as_of *out, struct why *why);
 /* Parses the position at which a page of history starts (struct service_page). Pages list the
  * newest changes first. With "REVISION", the page starts with the changes older than that revision.
  * With "REVISION.COUNT", it starts within that revision, and skips the first COUNT changes. Fails
  * with ERR_INVALID. */
-int query_page(struct view value, struct service_page *out);
+enum err query_page(struct view value, struct service_page *out);
 
 /* Returns whether all parameters of the query are in the comma-separated list `known`, and none is
  * repeated. If not, it sets *why to the cause, with a suggestion. */

@@ -65,7 +65,7 @@ static bool is_separator(struct view digits, size_t at, unsigned base)
     return at > 0 && digits.data[at - 1] != '_' && at + 1 < digits.size;
 }
 
-int profile_parse_id(struct view text, uint64_t *out)
+enum err profile_parse_id(struct view text, uint64_t *out)
 {
     struct view digits = text;
     const unsigned base = take_base(&digits);

@@ -9,6 +9,7 @@
 #include "api/exchange/exchange.h"
 #include "auth/users.h"
 #include "base/bytes.h"
+#include "base/err.h"
 
 /* Sets x->key to the part of the path that follows the route (x->rest), percent-decoded once as in
  * raftd's own /db/ paths. Returns false, after sending an error response, if the key is invalid or
@@ -23,6 +24,6 @@ void profile_error(struct exchange *x, int status, const char *code, const char 
 
 /* Parses an ID from 0 to 2^53 - 1 as Go's ParseUint does with base 0: 10, 0x10, 0o10, 010, 0b10,
  * 1_000. Fails with ERR_INVALID or ERR_TOO_LONG. */
-int profile_parse_id(struct view text, uint64_t *out);
+enum err profile_parse_id(struct view text, uint64_t *out);
 
 #endif

@@ -27,7 +27,7 @@
 static bool take_value(struct exchange *x, const char *name, uint8_t *out, size_t size, struct view *value)
 {
     struct view raw;
-    int err;
+    enum err err;
 
     if (!text_query(x->head->query, name, &raw)) {
         response_send_invalid(x->request, "%s= is missing", name);

@@ -77,16 +77,17 @@ json_t *permissions_text_list(struct view roles, struct view permissions)
 
 /* ---- from text ---- */
 
-static int refuse_word(struct view word, struct why *why)
+static enum err refuse_word(struct view word, struct why *why)
 {
     struct bytes shown = {.limit = BYTES_NO_LIMIT};
 
     for (size_t at = 0; at < MIN(word.size, USERS_WORD_QUOTED_BYTES); at++)
         bytes_append_char(&shown, word.data[at] > ' ' && word.data[at] <= '~' ? (char)word.data[at] : '?');
-    why_set(why, 0,
-            "%.*s is not a valid permission: use read:PREFIX, write:PREFIX, read, write or admin; a prefix has 1 to %d "
-            "bytes, with %%20 for a space, %%2C for a comma and %%25 for %%",
-            (int)shown.size, (const char *)shown.data, COMMAND_KEY_MAX);
+    why_printf(
+        why,
+        "%.*s is not a valid permission: use read:PREFIX, write:PREFIX, read, write or admin; a prefix has 1 to %d "
+        "bytes, with %%20 for a space, %%2C for a comma and %%25 for %%",
+        (int)shown.size, (const char *)shown.data, COMMAND_KEY_MAX);
     bytes_clear(&shown);
     return ERR_INVALID;
 }
@@ -99,7 +100,7 @@ static void append_prefix(struct bytes *permissions, enum auth_access access, st
     auth_permissions_append(permissions, &p);
 }
 
-static int parse_word(struct view word, struct bytes *roles, struct bytes *permissions, struct why *why)
+static enum err parse_word(struct view word, struct bytes *roles, struct bytes *permissions, struct why *why)
 {
     const struct permission_warning *doubt = permission_find_warning(word);
     uint8_t buffer[COMMAND_KEY_MAX];
@@ -131,10 +132,10 @@ static int parse_word(struct view word, struct bytes *roles, struct bytes *permi
     return 0;
 }
 
-int permissions_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why)
+enum err permissions_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why)
 {
     for (struct view word = text_word(&text, SEPARATORS); word.size > 0; word = text_word(&text, SEPARATORS)) {
-        const int err = parse_word(word, roles, permissions, why);
+        const enum err err = parse_word(word, roles, permissions, why);
 
         if (err != 0)
             return err;

@@ -27,6 +27,6 @@ json_t *permissions_text_list(struct view roles, struct view permissions);
 /* Parses the permissions in `text`, which are separated by spaces or commas, and appends them to
  * the lists `roles` and `permissions`. Fails with ERR_INVALID, and then sets *why to the cause and
  * the remedy. */
-int permissions_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why);
+enum err permissions_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why);
 
 #endif

@@ -10,14 +10,14 @@
 
 /* ---- one field ---- */
 
-static int read_name(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_name(const json_t *body, struct user_request *r, struct why *why)
 {
     const json_t *name = json_object_get(body, "name");
     size_t size = 0;
 
     if (!json_is_string(name))
         return why_set(why, ERR_INVALID, "the user's \"name\" is required");
-    const int err = text_percent_decode(json_view_of(name), (uint8_t *)r->name, AUTH_NAME_MAX, &size);
+    const enum err err = text_percent_decode(json_view_of(name), (uint8_t *)r->name, AUTH_NAME_MAX, &size);
     if (err != 0 || !auth_name_is_valid(view_of(r->name, size)))
         return why_set(why, ERR_INVALID, "a name must be 1 to %u bytes without NUL bytes, with %% encoded as %%25",
                        AUTH_NAME_MAX);
@@ -26,7 +26,7 @@ static int read_name(const json_t *body, struct user_request *r, struct why *why
     return 0;
 }
 
-static int read_text_of_permissions(const json_t *text, struct user_request *r, struct why *why)
+static enum err read_text_of_permissions(const json_t *text, struct user_request *r, struct why *why)
 {
     if (!json_is_string(text))
         return why_set(why, ERR_INVALID,
@@ -34,10 +34,10 @@ static int read_text_of_permissions(const json_t *text, struct user_request *r, 
     return permissions_text_parse(json_view_of(text), &r->roles, &r->permissions, why);
 }
 
-static int read_permissions(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_permissions(const json_t *body, struct user_request *r, struct why *why)
 {
     const json_t *permissions = json_object_get(body, "rights");
-    int err = 0;
+    enum err err = 0;
 
     if (permissions != NULL && !json_is_array(permissions))
         return read_text_of_permissions(permissions, r, why);
@@ -46,7 +46,7 @@ static int read_permissions(const json_t *body, struct user_request *r, struct w
     return err;
 }
 
-static int read_flag(const json_t *body, const char *field, bool *out, struct why *why)
+static enum err read_flag(const json_t *body, const char *field, bool *out, struct why *why)
 {
     const json_t *flag = json_object_get(body, field);
 
@@ -56,7 +56,7 @@ static int read_flag(const json_t *body, const char *field, bool *out, struct wh
     return 0;
 }
 
-typedef int number_parser(const char *text, uint64_t max, uint64_t *out);
+typedef enum err number_parser(const char *text, uint64_t max, uint64_t *out);
 
 /* False: it is there, and no limit. */
 static bool read_limit(const json_t *value, number_parser *parse, uint64_t *out)
@@ -72,7 +72,7 @@ static bool read_limit(const json_t *value, number_parser *parse, uint64_t *out)
 
 /* ---- those of a verb ---- */
 
-static int read_addition(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_addition(const json_t *body, struct user_request *r, struct why *why)
 {
     /* To ignore them would leave a client with a secret that does not count. */
     if (json_object_get(body, "password") != NULL || json_object_get(body, "token") != NULL)
@@ -80,16 +80,16 @@ static int read_addition(const json_t *body, struct user_request *r, struct why 
     return read_permissions(body, r, why);
 }
 
-static int read_some_permissions(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_some_permissions(const json_t *body, struct user_request *r, struct why *why)
 {
-    const int err = read_permissions(body, r, why);
+    const enum err err = read_permissions(body, r, why);
 
     if (err == 0 && r->roles.size + r->permissions.size == 0)
         return why_set(why, ERR_INVALID, "\"rights\" must contain at least one permission");
     return err;
 }
 
-static int read_rotation(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_rotation(const json_t *body, struct user_request *r, struct why *why)
 {
     const bool has_finish = json_object_get(body, "finish") != NULL;
     const bool has_cancel = json_object_get(body, "cancel") != NULL;
@@ -101,7 +101,7 @@ static int read_rotation(const json_t *body, struct user_request *r, struct why 
     return has_cancel ? read_flag(body, "cancel", &r->cancel, why) : 0;
 }
 
-static int read_rate_limits(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_rate_limits(const json_t *body, struct user_request *r, struct why *why)
 {
     const json_t *requests = json_object_get(body, "requests"), *watches = json_object_get(body, "watches");
     const json_t *write_bytes = json_object_get(body, "write_bytes");
@@ -117,7 +117,7 @@ static int read_rate_limits(const json_t *body, struct user_request *r, struct w
     return 0;
 }
 
-static int read_auth_setting(const json_t *body, struct user_request *r, struct why *why)
+static enum err read_auth_setting(const json_t *body, struct user_request *r, struct why *why)
 {
     return read_flag(body, "on", &r->on, why);
 }
@@ -125,7 +125,7 @@ static int read_auth_setting(const json_t *body, struct user_request *r, struct 
 static const struct form {
     const char *fields;
     bool has_name;
-    int (*read_others)(const json_t *body, struct user_request *r, struct why *why); /* or NULL */
+    enum err (*read_others)(const json_t *body, struct user_request *r, struct why *why); /* or NULL */
 } forms[] = {
     [FIELDS_OF_ADDITION] = {"name, rights", true, read_addition},
     [FIELDS_OF_PERMISSIONS] = {"name, rights", true, read_some_permissions},
@@ -135,9 +135,9 @@ static const struct form {
     [FIELDS_OF_AUTH_SETTING] = {"on", false, read_auth_setting},
 };
 
-static int read_body(const json_t *body, const struct form *form, struct user_request *r, struct why *why)
+static enum err read_body(const json_t *body, const struct form *form, struct user_request *r, struct why *why)
 {
-    const int err = form->has_name ? read_name(body, r, why) : 0;
+    const enum err err = form->has_name ? read_name(body, r, why) : 0;
 
     if (err != 0 || form->read_others == NULL)
         return err;

@@ -75,7 +75,7 @@ void as_etcd_free(struct as_etcd *e)
 }
 
 /* As in etcd, a configuration file replaces all other flags and variables. */
-static int replace_by_file(struct as_etcd *e, struct why *why)
+static enum err replace_by_file(struct as_etcd *e, struct why *why)
 {
     struct flags given = e->flags;
 
@@ -84,12 +84,12 @@ static int replace_by_file(struct as_etcd *e, struct why *why)
             bytes_printf(&e->ignored, " %s (outside the configuration file)", flag->name);
     flags_init(&e->flags);
     e->flags.errors = given.errors;
-    const int err = flags_read_file(&e->flags, flags_get(&given, "config-file"), why);
+    const enum err err = flags_read_file(&e->flags, flags_get(&given, "config-file"), why);
     flags_clear(&given);
     return err;
 }
 
-static int read_raftd_variables(struct options *o, struct why *why)
+static enum err read_raftd_variables(struct options *o, struct why *why)
 {
     if (options_from_environment(o, why) != 0)
         return ERR_INVALID;
@@ -102,7 +102,7 @@ static int read_raftd_variables(struct options *o, struct why *why)
     return 0;
 }
 
-int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why)
+enum err as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why)
 {
     advice_set_renamer(flags_rename_option);
     if (flags_read_environment(&e->flags, why) != 0 || flags_read_command_line(&e->flags, words, why) != 0)
@@ -175,19 +175,19 @@ static void report_warnings(struct as_etcd *e, struct options *o)
 
         log_warn("ineffective protection: problem=\"%.*s\"", (int)line.size, (const char *)line.data);
         if (o->ineffective_protection == NULL)
-            why_set(&e->warning, 0, "%.*s%s", (int)line.size, (const char *)line.data,
-                    rest.size > 0 ? "; the log lists further problems" : "");
+            why_printf(&e->warning, "%.*s%s", (int)line.size, (const char *)line.data,
+                       rest.size > 0 ? "; the log lists further problems" : "");
         o->ineffective_protection = e->warning.text;
     }
 }
 
 /* --force-new-cluster takes effect only if the previous start lacked it. A server without data
  * records the flag too, or it would leave the cluster that it joins at its first restart. */
-static int record_force_flag(const struct options *o, struct why *why)
+static enum err record_force_flag(const struct options *o, struct why *why)
 {
     const struct path path = path_add(o->datadir, MEMBER_DIR_FORCED);
     struct datadir *d = NULL;
-    int err = 0;
+    enum err err = 0;
 
     if (o->has_force_flag == (access(path.text, F_OK) == 0))
         return 0;
@@ -202,16 +202,16 @@ static int record_force_flag(const struct options *o, struct why *why)
     return err;
 }
 
-static int force_new_cluster(struct options *o, struct why *why)
+static enum err force_new_cluster(struct options *o, struct why *why)
 {
-    const int err = recover_force_new_cluster(o->datadir, why);
+    const enum err err = recover_force_new_cluster(o->datadir, why);
 
     if (!peer_file_exists(o->datadir)) /* it has been removed since the options were translated */
         o->is_flag_peer_new = true;
     return err;
 }
 
-static int prepare_directory(struct as_etcd *e, struct options *o, struct why *why)
+static enum err prepare_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const struct member_dir *dir = &e->survey.dir;
     const struct start_plan plan = start_survey_plan(&e->survey, o);
@@ -219,7 +219,7 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
 
     if (dir->err != 0 || start_lacks_data(plan.action))
         return start_survey_explain(&e->survey, o, plan, why);
-    int err = member_dir_arrange(dir, plan, why);
+    enum err err = member_dir_arrange(dir, plan, why);
 
     if (err == 0)
         err = auto_tls_generate(&e->auto_tls, o, why);
@@ -237,7 +237,7 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
 }
 
 /* start_check reports all other errors. */
-static int check_etcd_files(struct as_etcd *e, struct options *o, struct why *why)
+static enum err check_etcd_files(struct as_etcd *e, struct options *o, struct why *why)
 {
     if (e->survey.dir.err != 0)
         return 0;
@@ -246,7 +246,7 @@ static int check_etcd_files(struct as_etcd *e, struct options *o, struct why *wh
     return etcd_takeover(&e->survey, o, flags_get(&e->flags, "wal-dir"), why);
 }
 
-int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
+enum err as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
 {
     log_info("raftd started as etcd: version=%s", PACKAGE_VERSION);
     log_names("etcd flags without effect", &e->ignored);

@@ -4,6 +4,7 @@
 
 #include <limits.h>
 
+#include "base/err.h"
 #include "base/options.h"
 #include "cmd/as_etcd/auto_tls.h"
 #include "cmd/as_etcd/flags.h"
@@ -35,7 +36,7 @@ struct as_etcd *as_etcd_new(void);
 void as_etcd_free(struct as_etcd *e);
 /* Parses etcd's arguments `words`, and translates them into the server's options, *o. Changes no
  * files. */
-int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
+enum err as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
 /* Returns whether the parsed flags make etcd accept only JWTs that another service signs. raftd
  * starts with such flags, and AS_ETCD_FOREIGN_JWTS describes the consequence. */
 bool as_etcd_only_verifies_jwts(const struct as_etcd *e);
@@ -46,15 +47,15 @@ void as_etcd_print_help(void);
 void as_etcd_print_version(void);
 /* Logs the settings that have no effect, and carries out steps 1 and 2 of the plan and any takeover
  * (etcd_takeover.h). With o->check, it only verifies that etcd's files match raftd's data. */
-int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why);
+enum err as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why);
 
 /* Helpers of as_etcd_parse, which translate the parsed flags into *o. as_etcd_translate calls
  * the others, in this order. */
-int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
-int as_etcd_translate_client_urls(struct as_etcd *e, struct options *o, struct why *why);
-int as_etcd_translate_peer_urls(struct as_etcd *e, struct options *o, struct why *why);
-int as_etcd_translate_client_tls(struct as_etcd *e, struct options *o, struct why *why);
-int as_etcd_translate_peer_tls(struct as_etcd *e, struct options *o, struct why *why);
+enum err as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
+enum err as_etcd_translate_client_urls(struct as_etcd *e, struct options *o, struct why *why);
+enum err as_etcd_translate_peer_urls(struct as_etcd *e, struct options *o, struct why *why);
+enum err as_etcd_translate_client_tls(struct as_etcd *e, struct options *o, struct why *why);
+enum err as_etcd_translate_peer_tls(struct as_etcd *e, struct options *o, struct why *why);
 void as_etcd_restrict_client_urls(struct as_etcd *e, struct options *o);
 /* Adds the flag, if it is set, to those that are logged as having no effect. */
 void as_etcd_ignore(struct as_etcd *e, const char *flag);

@@ -41,10 +41,10 @@ static void list_hosts(const struct options *o, struct bytes *out)
 }
 
 /* The certificate is removed first and written last, so a crash cannot pair it with a new key. */
-static int save(const struct auto_tls *a, const struct bytes *cert, const struct bytes *key, struct why *why)
+static enum err save(const struct auto_tls *a, const struct bytes *cert, const struct bytes *key, struct why *why)
 {
     const struct path directory = path_parent(a->cert.text);
-    int err = dir_make_with_parents(directory.text, why);
+    enum err err = dir_make_with_parents(directory.text, why);
 
     if (err != 0)
         return err;
@@ -56,7 +56,7 @@ static int save(const struct auto_tls *a, const struct bytes *cert, const struct
     return file_explain(why, err, "write the certificate of --auto-tls to", directory.text);
 }
 
-int auto_tls_generate(const struct auto_tls *a, const struct options *o, struct why *why)
+enum err auto_tls_generate(const struct auto_tls *a, const struct options *o, struct why *why)
 {
     struct bytes hosts = {.limit = BYTES_NO_LIMIT}, cert = {.limit = BYTES_NO_LIMIT}, key = {.limit = BYTES_NO_LIMIT};
     struct self_signed generated;
@@ -70,7 +70,7 @@ int auto_tls_generate(const struct auto_tls *a, const struct options *o, struct 
     self_signed_write_certificate(&generated, &cert);
     self_signed_write_key(&generated, &key);
     self_signed_clear(&generated);
-    const int err = save(a, &cert, &key, why);
+    const enum err err = save(a, &cert, &key, why);
     if (err == 0)
         log_info("generated a self-signed certificate: file=%s", a->cert.text);
     bytes_clear(&key);

@@ -3,6 +3,7 @@
 #ifndef CMD_AS_ETCD_AUTO_TLS_H
 #define CMD_AS_ETCD_AUTO_TLS_H
 
+#include "base/err.h"
 #include "base/options.h"
 #include "store/disk/file.h"
 
@@ -14,6 +15,6 @@ struct auto_tls {
 /* Makes the files within `etcd_dir` the server's certificate and key. Changes no files. */
 void auto_tls_select(struct auto_tls *a, const char *etcd_dir, struct options *o);
 /* Generates the selected files, if one is missing or the certificate has expired. */
-int auto_tls_generate(const struct auto_tls *a, const struct options *o, struct why *why);
+enum err auto_tls_generate(const struct auto_tls *a, const struct options *o, struct why *why);
 
 #endif

@@ -23,7 +23,7 @@ static struct endpoint *find_endpoint(struct as_etcd *e, const struct options *o
 }
 
 /* If a flag lists an address with both schemes, the first byte of a connection tells them apart. */
-static int add_endpoint(struct as_etcd *e, const struct endpoint *next, struct options *o, struct why *why)
+static enum err add_endpoint(struct as_etcd *e, const struct endpoint *next, struct options *o, struct why *why)
 {
     struct endpoint *same = find_endpoint(e, o, &next->address);
     char text[ADDRESS_MAX];
@@ -45,7 +45,8 @@ static int add_endpoint(struct as_etcd *e, const struct endpoint *next, struct o
     return 0;
 }
 
-static int add_endpoints(struct as_etcd *e, const char *flag, const char *otherwise, struct options *o, struct why *why)
+static enum err add_endpoints(struct as_etcd *e, const char *flag, const char *otherwise, struct options *o,
+                              struct why *why)
 {
     const char *name = flag + strlen("--");
 
@@ -67,9 +68,9 @@ static int add_endpoints(struct as_etcd *e, const char *flag, const char *otherw
     return 0;
 }
 
-static int translate_endpoints(struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_endpoints(struct as_etcd *e, struct options *o, struct why *why)
 {
-    int err = flags_collect(&e->flags, add_endpoints(e, CLIENT_URLS, DEFAULT_CLIENT_URL, o, why), why);
+    enum err err = flags_collect(&e->flags, add_endpoints(e, CLIENT_URLS, DEFAULT_CLIENT_URL, o, why), why);
 
     if (err == 0)
         err = flags_collect(&e->flags, add_endpoints(e, HTTP_URLS, "", o, why), why);
@@ -84,7 +85,7 @@ static int translate_endpoints(struct as_etcd *e, struct options *o, struct why 
 }
 
 /* A member advertises one client URL, and prefers https. */
-static int choose_client_url(struct as_etcd *e, struct options *o, struct why *why)
+static enum err choose_client_url(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *flag =
         flags_get(&e->flags, "advertise-client-urls") != NULL ? "advertise-client-urls" : "listen-client-urls";
@@ -111,9 +112,9 @@ const struct endpoint *as_etcd_find_https_url(const struct options *o)
     return NULL;
 }
 
-int as_etcd_translate_client_urls(struct as_etcd *e, struct options *o, struct why *why)
+enum err as_etcd_translate_client_urls(struct as_etcd *e, struct options *o, struct why *why)
 {
-    const int err = translate_endpoints(e, o, why);
+    const enum err err = translate_endpoints(e, o, why);
 
     return err != 0 ? err : flags_collect(&e->flags, choose_client_url(e, o, why), why);
 }

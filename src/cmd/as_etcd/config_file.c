@@ -58,11 +58,11 @@ static const yaml_node_t *node_at(struct config *c, int index)
 }
 
 /* Works like flags_collect, and adds the position in the file to a reported error. */
-static int collect(const struct config *c, int err, const struct why *cause)
+static enum err collect(const struct config *c, enum err err, const struct why *cause)
 {
     struct why why = {};
 
-    why_set(&why, err, "%s:%zu: %s", c->path, c->line, cause->text);
+    why_printf(&why, "%s:%zu: %s", c->path, c->line, cause->text);
     return flags_collect(c->flags, err, &why);
 }
 
@@ -103,13 +103,13 @@ static size_t pair_count(const yaml_node_t *node)
     return (size_t)(node->data.mapping.pairs.top - node->data.mapping.pairs.start);
 }
 
-typedef int read_pair(struct config *c, struct view key, const yaml_node_t *value, struct why *why);
-static int read_mapping(struct config *c, const yaml_node_t *node, read_pair *read, struct why *why);
+typedef enum err read_pair(struct config *c, struct view key, const yaml_node_t *value, struct why *why);
+static enum err read_mapping(struct config *c, const yaml_node_t *node, read_pair *read, struct why *why);
 
 /* A later setting replaces an earlier one, and the first mapping of a list has priority. */
-static int read_merged(struct config *c, const yaml_node_t *node, read_pair *read, struct why *why)
+static enum err read_merged(struct config *c, const yaml_node_t *node, read_pair *read, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (node->type != YAML_SEQUENCE_NODE)
         return read_mapping(c, node, read, why);
@@ -119,14 +119,14 @@ static int read_merged(struct config *c, const yaml_node_t *node, read_pair *rea
 }
 
 /* Calls `read` for each pair, including those that a merge key (<<) refers to. */
-static int read_mapping(struct config *c, const yaml_node_t *node, read_pair *read, struct why *why)
+static enum err read_mapping(struct config *c, const yaml_node_t *node, read_pair *read, struct why *why)
 {
     if (node->type != YAML_MAPPING_NODE)
         return why_set(why, ERR_INVALID, "expected YAML settings of the form \"key: value\"");
     for (size_t i = 0; i < pair_count(node); i++) {
         const struct view key = scalar_of(node_at(c, node->data.mapping.pairs.start[i].key));
         const yaml_node_t *value = node_at(c, node->data.mapping.pairs.start[i].value);
-        const int err =
+        const enum err err =
             view_equal(key, view_of_text("<<")) ? read_merged(c, value, read, why) : read(c, key, value, why);
 
         if (collect(c, err, why) != 0)
@@ -154,10 +154,10 @@ static bool join_list(struct config *c, const yaml_node_t *list, struct bytes *o
     return true;
 }
 
-static int read_value(struct config *c, const struct flag *flag, const yaml_node_t *value, struct why *why)
+static enum err read_value(struct config *c, const struct flag *flag, const yaml_node_t *value, struct why *why)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
-    int err = 0;
+    enum err err = 0;
 
     if (value->type == YAML_SCALAR_NODE)
         return flags_set(c->flags, flag, scalar_of(value), why);
@@ -183,7 +183,7 @@ static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t 
     bytes_clear(&name);
 }
 
-static int read_tls_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
+static enum err read_tls_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
 {
     for (size_t i = 0; i < countof(tls_keys); i++) {
         const char *flag = tls_keys[i].flags[c->side];
@@ -201,7 +201,7 @@ static int read_tls_setting(struct config *c, struct view key, const yaml_node_t
 }
 
 /* As in etcd, a repeated section replaces the earlier one as a whole. */
-static int find_section(struct config *c, struct view key, const yaml_node_t *value, struct why *)
+static enum err find_section(struct config *c, struct view key, const yaml_node_t *value, struct why *)
 {
     for (enum side side = CLIENTS; side < SIDES; side++)
         if (text_equals_in_any_case(key, section_names[side]))
@@ -209,13 +209,13 @@ static int find_section(struct config *c, struct view key, const yaml_node_t *va
     return 0;
 }
 
-static int read_section(struct config *c, enum side side, struct why *why)
+static enum err read_section(struct config *c, enum side side, struct why *why)
 {
     if (c->sections[side] == NULL)
         return 0;
     c->side = side;
     c->line = c->sections[side]->start_mark.line + 1;
-    const int err = collect(c, read_mapping(c, c->sections[side], read_tls_setting, why), why);
+    const enum err err = collect(c, read_mapping(c, c->sections[side], read_tls_setting, why), why);
 
     c->section_has_certificate[side] = flags_get(c->flags, side == PEERS ? "peer-cert-file" : "cert-file") != NULL ||
                                        flags_get(c->flags, side == PEERS ? "peer-auto-tls" : "auto-tls") != NULL;
@@ -242,7 +242,7 @@ static bool is_misplaced(const struct config *c, const struct flag *flag)
     return side != SIDES && (c->section_has_certificate[side] || flags_get(c->flags, flag->name) != NULL);
 }
 
-static int read_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
+static enum err read_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
 {
     const struct flag *flag = flags_find(key);
 
@@ -302,7 +302,7 @@ static void apply_protocol(struct config *c)
 
 /* ---- the file ---- */
 
-static int refuse_depth(struct why *why)
+static enum err refuse_depth(struct why *why)
 {
     return why_set(why, ERR_INVALID, "the YAML is nested more than %d levels deep, or an alias refers to itself",
                    ETCD_CONFIG_DEPTH_MAX);
@@ -310,9 +310,9 @@ static int refuse_depth(struct why *why)
 
 /* Aliases let a short file describe a huge or endless document. This visits each node as often as
  * it is referred to, within the limits, so that the code above needs no limits of its own. */
-static int check_expansion(struct config *c, const yaml_node_t *node, unsigned depth, struct why *why)
+static enum err check_expansion(struct config *c, const yaml_node_t *node, unsigned depth, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     c->expanded_size += 1 + scalar_of(node).size;
     if (c->expanded_size > ETCD_CONFIG_MAX_BYTES)
@@ -330,13 +330,13 @@ static int check_expansion(struct config *c, const yaml_node_t *node, unsigned d
     return err;
 }
 
-static int read_document(struct config *c, struct why *why)
+static enum err read_document(struct config *c, struct why *why)
 {
     const yaml_node_t *root = yaml_document_get_root_node(&c->document);
 
     if (root == NULL || is_empty(root))
         return 0;
-    int err = check_expansion(c, root, 0, why);
+    enum err err = check_expansion(c, root, 0, why);
 
     if (err == 0)
         err = read_mapping(c, root, find_section, why);
@@ -351,13 +351,13 @@ static int read_document(struct config *c, struct why *why)
 
 /* The time that libyaml needs to load a document grows with the square of its depth, and of the
  * number of its anchors. This pass stops at either limit. It leaves syntax errors to the loader. */
-static int check_shape(struct config *c, struct view text, struct why *why)
+static enum err check_shape(struct config *c, struct view text, struct why *why)
 {
     yaml_parser_t parser;
     yaml_event_t event;
     unsigned depth = 0, count = 0;
     bool has_ended = false;
-    int err = 0;
+    enum err err = 0;
 
     CHECK_ALLOC(yaml_parser_initialize(&parser));
     yaml_parser_set_input_string(&parser, text.data, text.size);
@@ -376,10 +376,10 @@ static int check_shape(struct config *c, struct view text, struct why *why)
     return err;
 }
 
-static int read_text(struct config *c, struct view text, struct why *why)
+static enum err read_text(struct config *c, struct view text, struct why *why)
 {
     yaml_parser_t parser;
-    int err = check_shape(c, text, why);
+    enum err err = check_shape(c, text, why);
 
     if (err != 0)
         return err;
@@ -399,7 +399,7 @@ static int read_text(struct config *c, struct view text, struct why *why)
 }
 
 /* The file may be a pipe. `text` has room for one byte more than the limit. */
-static int load_file(const char *path, uint8_t *text, size_t *size, struct why *why)
+static enum err load_file(const char *path, uint8_t *text, size_t *size, struct why *why)
 {
     FILE *file = fopen(path, "re");
 
@@ -416,13 +416,13 @@ static int load_file(const char *path, uint8_t *text, size_t *size, struct why *
     return 0;
 }
 
-int flags_read_file(struct flags *f, const char *path, struct why *why)
+enum err flags_read_file(struct flags *f, const char *path, struct why *why)
 {
     struct config c = {.flags = f, .path = path, .line = 1};
     struct why cause = {};
     uint8_t *text = xmalloc(ETCD_CONFIG_MAX_BYTES + 1);
     size_t size = 0;
-    int err = load_file(path, text, &size, why);
+    enum err err = load_file(path, text, &size, why);
 
     if (err == 0 && read_text(&c, view_of(text, size), &cause) != 0)
         err = why_set(why, ERR_INVALID, "%s:%zu: %s", path, c.line, cause.text);

@@ -23,7 +23,7 @@ static bool is_only_member(const struct etcd_dir *etcd)
     return etcd->members.count == 1 && etcd->members.list[0].id == etcd->wal.member;
 }
 
-static int make_draft(struct options *o, const struct etcd_dir *etcd, struct why *why)
+static enum err make_draft(struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
     if (o->has_force_flag)
         return takeover_draft_import(o, etcd, why);
@@ -40,9 +40,9 @@ static int make_draft(struct options *o, const struct etcd_dir *etcd, struct why
     return takeover_election_run(o, etcd, why);
 }
 
-static int create_datadir(struct options *o, struct etcd_dir *etcd, struct why *why)
+static enum err create_datadir(struct options *o, struct etcd_dir *etcd, struct why *why)
 {
-    int err = etcd_dir_read(etcd, why);
+    enum err err = etcd_dir_read(etcd, why);
 
     if (err == 0)
         err = make_draft(o, etcd, why);
@@ -66,8 +66,8 @@ static bool has_same_data(const struct takeover_checksum *a, const struct takeov
     return has_same_files || has_same_content;
 }
 
-static int refuse_both(const struct options *o, const char *datadir, const struct etcd_dir *etcd, const char *cause,
-                       struct why *why)
+static enum err refuse_both(const struct options *o, const char *datadir, const struct etcd_dir *etcd,
+                            const char *cause, struct why *why)
 {
     const struct path marker = path_add(o->etcd_dir, MEMBER_DIR_MARKER);
     const bool has_marker = dir_contains(datadir, "/" DATADIR_MARKER_ID);
@@ -79,7 +79,8 @@ static int refuse_both(const struct options *o, const char *datadir, const struc
 }
 
 /* Updates the checksums if only one of them matches. */
-static int check_unchanged(const struct options *o, const char *datadir, const struct etcd_dir *etcd, struct why *why)
+static enum err check_unchanged(const struct options *o, const char *datadir, const struct etcd_dir *etcd,
+                                struct why *why)
 {
     const struct path path = path_add(datadir, ETCD_TAKEOVER_FILE);
     const struct takeover_checksum found = takeover_draft_checksum(etcd);
@@ -115,9 +116,9 @@ static bool has_yet_to_join(struct start_survey *s, const struct options *o)
     return plan.action == START_JOIN_TAKEOVER;
 }
 
-static int resume(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
+static enum err resume(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
-    int err = check_unchanged(o, o->datadir, etcd, why);
+    enum err err = check_unchanged(o, o->datadir, etcd, why);
 
     if (err != 0)
         return err;
@@ -130,11 +131,11 @@ static int resume(struct start_survey *s, struct options *o, struct etcd_dir *et
 }
 
 /* Another raftd may have imported since the survey, so the identity file is checked again. */
-static int take_over(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
+static enum err take_over(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     const bool has_own_data = access(path_add(o->datadir, "/raftd").text, F_OK) == 0;
     const bool has_db = etcd->db_fd >= 0 && s->dir.facts.has_etcd_database;
-    int err = 0;
+    enum err err = 0;
 
     if (o->check)
         return has_db ? check_unchanged(o, s->dir.source.text, etcd, why) : 0;
@@ -161,10 +162,10 @@ static int take_over(struct start_survey *s, struct options *o, struct etcd_dir 
     return 0;
 }
 
-int etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why)
+enum err etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why)
 {
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
-    int err = etcd_dir_open(etcd, o->etcd_dir, wal_dir, why);
+    enum err err = etcd_dir_open(etcd, o->etcd_dir, wal_dir, why);
     /* The database's lock is shared, so it does not keep another raftd from removing the draft. */
     const int lock = o->check ? -1 : open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 

@@ -4,6 +4,7 @@
 #ifndef CMD_AS_ETCD_ETCD_TAKEOVER_H
 #define CMD_AS_ETCD_ETCD_TAKEOVER_H
 
+#include "base/err.h"
 #include "cmd/start/survey.h"
 
 /* The file in raftd's data directory that holds a checksum of etcd's files as they were
@@ -16,6 +17,6 @@
  * etcd's database stays locked until the process exits. `wal_dir` may be NULL.
  *
  * Only a takeover changes options after parsing: etcd's log has the values of `peer` and `join`. */
-int etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why);
+enum err etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why);
 
 #endif

@@ -63,7 +63,7 @@ const char *flags_get(const struct flags *f, const char *name)
     return f->values[flag - flags_table];
 }
 
-int flags_get_number(const struct flags *f, const char *name, uint64_t *out, struct why *why)
+enum err flags_get_number(const struct flags *f, const char *name, uint64_t *out, struct why *why)
 {
     const char *value = flags_get(f, name);
 
@@ -96,7 +96,7 @@ void flags_record_unknown(struct flags *f, struct view name)
     text_percent_encode(&f->unknown, name);
 }
 
-int flags_collect(const struct flags *f, int err, const struct why *why)
+enum err flags_collect(const struct flags *f, enum err err, const struct why *why)
 {
     if (err == 0 || f->errors == NULL)
         return err;
@@ -135,7 +135,7 @@ static bool parse_number(struct view text, uint64_t *out)
 }
 
 /* YAML also has the spellings y and n. */
-static int parse_boolean(const struct flag *flag, const char *text, bool *out, struct why *why)
+static enum err parse_boolean(const struct flag *flag, const char *text, bool *out, struct why *why)
 {
     *out = strcasecmp(text, "y") == 0;
     if (*out || strcasecmp(text, "n") == 0)
@@ -145,7 +145,7 @@ static int parse_boolean(const struct flag *flag, const char *text, bool *out, s
 
 /* Rewrites a boolean or a number in its plain form. Other text stays, because sizes and durations
  * may have units. `text` has room for the result. */
-static int normalize(const struct flag *flag, char *text, struct why *why)
+static enum err normalize(const struct flag *flag, char *text, struct why *why)
 {
     uint64_t number = 0;
     bool is_true = false;
@@ -168,7 +168,7 @@ static bool equals_omission(const struct flag *flag, const char *value)
     return flag->is_boolean && !flag->is_true_by_default && flag->use != FLAG_IGNORED && strcmp(value, "false") == 0;
 }
 
-static int store(char **slot, const struct flag *flag, struct view value, struct why *why)
+static enum err store(char **slot, const struct flag *flag, struct view value, struct why *why)
 {
     const struct view trimmed = text_trim(value, " \t\r\n");
 
@@ -176,7 +176,7 @@ static int store(char **slot, const struct flag *flag, struct view value, struct
     *slot = xcalloc(1, trimmed.size + PLAIN_FORM_SIZE);
     if (text_copy(*slot, trimmed.size + 1, trimmed) != 0)
         return why_set(why, ERR_INVALID, "the value of --%s contains a zero byte", flag->name);
-    const int err = normalize(flag, *slot, why);
+    const enum err err = normalize(flag, *slot, why);
 
     if (err != 0 || equals_omission(flag, *slot)) {
         free(*slot);
@@ -185,12 +185,12 @@ static int store(char **slot, const struct flag *flag, struct view value, struct
     return err;
 }
 
-int flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why)
+enum err flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why)
 {
     return store(&f->values[flag - flags_table], flag, value, why);
 }
 
-int flags_set_misplaced(struct flags *f, const struct flag *flag, struct view value, struct why *why)
+enum err flags_set_misplaced(struct flags *f, const struct flag *flag, struct view value, struct why *why)
 {
     return store(&f->misplaced[flag - flags_table], flag, value, why);
 }
@@ -245,7 +245,7 @@ static bool is_obsolete(struct view name)
     return false;
 }
 
-static int refuse_unknown(struct view name, struct why *why)
+static enum err refuse_unknown(struct view name, struct why *why)
 {
     for (const struct flag *flag = flags_table; flag->name != NULL; flag++)
         if (text_is_almost(name, view_of_text(flag->name)))
@@ -256,7 +256,7 @@ static int refuse_unknown(struct view name, struct why *why)
                    (int)name.size, (const char *)name.data);
 }
 
-int flags_read_command_line(struct flags *f, char *const *words, struct why *why)
+enum err flags_read_command_line(struct flags *f, char *const *words, struct why *why)
 {
     if (*words != NULL && (strcmp(*words, "grpc-proxy") == 0 || strcmp(*words, "gateway") == 0))
         return why_set(why, ERR_INVALID, "\"etcd %s\" is not offered: use a load balancer; see raftd-recipes(7)",
@@ -303,7 +303,7 @@ static const struct flag *flag_of_variable(struct view suffix)
     return flags_find(view_of_text(name));
 }
 
-int flags_read_environment(struct flags *f, struct why *why)
+enum err flags_read_environment(struct flags *f, struct why *why)
 {
     for (char *const *e = environ; *e != NULL; e++) {
         struct view value = view_of_text(*e);

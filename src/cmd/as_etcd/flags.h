@@ -57,7 +57,7 @@ const struct flag *flags_find(struct view name);
 /* Returns the value of a flag, or NULL. The name must be in flags_table. */
 const char *flags_get(const struct flags *f, const char *name);
 /* Leaves *out unchanged if the flag is not set. Fails unless its value is a whole number. */
-int flags_get_number(const struct flags *f, const char *name, uint64_t *out, struct why *why);
+enum err flags_get_number(const struct flags *f, const char *name, uint64_t *out, struct why *why);
 /* Returns whether a flag that is true by default has been turned off. */
 bool flags_is_false(const struct flags *f, const char *name);
 void flags_record_unknown(struct flags *f, struct view name);
@@ -66,16 +66,16 @@ void flags_record_unknown(struct flags *f, struct view name);
 void flags_warn(struct flags *f, const char *format, ...);
 /* Returns `err`, the result of a step. If f->errors is set, it instead reports any error there, and
  * returns 0 so that the caller continues. */
-int flags_collect(const struct flags *f, int err, const struct why *why);
+enum err flags_collect(const struct flags *f, enum err err, const struct why *why);
 
 /* These set flag values, and a later value replaces an earlier one. On error, they return
  * ERR_INVALID and set *why. */
-int flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why);
+enum err flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why);
 /* Like flags_set, but stores the value in f->misplaced. */
-int flags_set_misplaced(struct flags *f, const struct flag *flag, struct view value, struct why *why);
-int flags_read_command_line(struct flags *f, char *const *words, struct why *why);
-int flags_read_environment(struct flags *f, struct why *why);
-int flags_read_file(struct flags *f, const char *path, struct why *why); /* the file is YAML */
+enum err flags_set_misplaced(struct flags *f, const struct flag *flag, struct view value, struct why *why);
+enum err flags_read_command_line(struct flags *f, char *const *words, struct why *why);
+enum err flags_read_environment(struct flags *f, struct why *why);
+enum err flags_read_file(struct flags *f, const char *path, struct why *why); /* the file is YAML */
 
 /* Both warn of each value in f->misplaced. The first also applies those whose flag is not set. */
 void flags_apply_misplaced(struct flags *f);

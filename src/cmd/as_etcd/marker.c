@@ -26,7 +26,7 @@ static uint64_t number_after(const char *text, const char *label)
     return at != NULL ? strtoull(at + strlen(label), NULL, 16) : 0;
 }
 
-int marker_load(const char *path, struct marker *out, struct why *why)
+enum err marker_load(const char *path, struct marker *out, struct why *why)
 {
     char text[TEXT_SIZE] = "";
     const int size = file_load(path, text, sizeof text - 1);
@@ -45,7 +45,7 @@ int marker_load(const char *path, struct marker *out, struct why *why)
     return 0;
 }
 
-int marker_save(const char *path, struct marker marker, struct why *why)
+enum err marker_save(const char *path, struct marker marker, struct why *why)
 {
     char text[TEXT_SIZE], saved[TEXT_SIZE] = "";
 

@@ -24,9 +24,9 @@ struct marker {
 };
 
 /* Leaves *out unchanged if the file is missing. An unreadable file is an error. */
-int marker_load(const char *path, struct marker *out, struct why *why);
+enum err marker_load(const char *path, struct marker *out, struct why *why);
 /* Replaces the file atomically and durably, unless it has this content. */
-int marker_save(const char *path, struct marker marker, struct why *why);
+enum err marker_save(const char *path, struct marker marker, struct why *why);
 /* Returns the fingerprint of `directory` in the --data-dir `top`, or 0 if either is missing. */
 uint64_t marker_fingerprint(const char *top, const char *directory);
 bool marker_is_at(uint64_t fingerprint, const char *top, const char *directory);

@@ -166,7 +166,7 @@ static struct start_directory gather_facts(const struct member_dir *m)
 }
 
 /* Returns `err`. */
-static int explain_lost_marker(const struct member_dir *m, int err, const char *cause, struct why *why)
+static enum err explain_lost_marker(const struct member_dir *m, enum err err, const char *cause, struct why *why)
 {
     return why_set(why, err,
                    "%s; to keep serving the intact data in %.60s, copy its file " DATADIR_MARKER_ID
@@ -174,7 +174,7 @@ static int explain_lost_marker(const struct member_dir *m, int err, const char *
                    cause, m->current.text, m->top.text);
 }
 
-int member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why)
+enum err member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why)
 {
     const char *top = m->top.text;
     const char *to_reset = m->facts.has_etcd_database ? MEMBER_DIR_MARKER " to import etcd's files"
@@ -182,23 +182,24 @@ int member_dir_refuse(const struct member_dir *m, enum start_action refusal, str
     struct why cause = {};
 
     if (refusal == START_REFUSE_MISSING_DATA)
-        why_set(&cause, 0,
-                "%.60s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
-                "directory, or delete %.100s%s; if its cluster still runs, add the member again with a new --data-dir",
-                top, top, to_reset);
+        why_printf(
+            &cause,
+            "%.60s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
+            "directory, or delete %.100s%s; if its cluster still runs, add the member again with a new --data-dir",
+            top, top, to_reset);
     else if (refusal == START_REFUSE_FOREIGN_MARKER)
-        why_set(&cause, 0, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
+        why_printf(&cause, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
     else
-        why_set(&cause, 0,
-                "%.80s/member exists, but contains no etcd database or marker: mount or restore it, or remove it to "
-                "start with an empty store",
-                top);
+        why_printf(&cause,
+                   "%.80s/member exists, but contains no etcd database or marker: mount or restore it, or remove it to "
+                   "start with an empty store",
+                   top);
     if (m->choice.is_stale)
         return explain_lost_marker(m, ERR_NOT_FOUND, cause.text, why);
     return why_set(why, ERR_NOT_FOUND, "%s", cause.text);
 }
 
-static int check_access(const char *path, struct why *why)
+static enum err check_access(const char *path, struct why *why)
 {
     return access(path, F_OK) == 0 || errno == ENOENT ? 0 : file_failed(why, "access", path);
 }
@@ -263,14 +264,14 @@ struct path member_dir_find_data(const char *path, struct why *warning)
     if (!dir_contains(found->text, "/raftd"))
         return path_add(path, "");
     if (m.choice.is_stale && !finds_old_data)
-        explain_lost_marker(&m, 0, "the directory member was deleted or replaced, so a start does not serve this data",
-                            warning);
+        (void)explain_lost_marker(
+            &m, 0, "the directory member was deleted or replaced, so a start does not serve this data", warning);
     return path_add(is_top ? found->text : path, "");
 }
 
 /* ---- setting data aside ---- */
 
-static int move(const char *from, const char *to, struct why *why)
+static enum err move(const char *from, const char *to, struct why *why)
 {
     if (rename(from, to) == 0)
         return file_explain(why, dir_sync_parent(to), "sync the directory of", to);
@@ -286,12 +287,12 @@ static int is_movable(const struct dirent *e)
 /* --data-dir may be a mount point, and may contain the operator's files. If this function were
  * inlined, its paths and the caller's would exceed the limit on stack frames. */
 [[gnu::noinline]]
-static int move_each_file(const char *from, const char *to, struct why *why)
+static enum err move_each_file(const char *from, const char *to, struct why *why)
 {
     const struct path source = path_add(from, "/"), target = path_add(to, "/");
     struct dirent **names = NULL;
     const int count = scandir(from, &names, is_movable, alphasort);
-    int err = count < 0 ? file_failed(why, "list", from) : dir_make_with_parents(to, why);
+    enum err err = count < 0 ? file_failed(why, "list", from) : dir_make_with_parents(to, why);
 
     for (int i = 0; i < count; i++) {
         const char *name = names[i]->d_name;
@@ -304,16 +305,16 @@ static int move_each_file(const char *from, const char *to, struct why *why)
     return err;
 }
 
-static int remove_durably(const char *directory, const char *name, struct why *why)
+static enum err remove_durably(const char *directory, const char *name, struct why *why)
 {
     const struct path path = path_add(directory, name);
-    const int err = file_remove(path.text);
+    const enum err err = file_remove(path.text);
 
     return file_explain(why, err != 0 ? err : dir_sync(directory), "remove", path.text);
 }
 
 /* The name is taken if the operator has put back a copy of data that was set aside before. */
-static int free_old_name(const struct member_dir *m, struct why *why)
+static enum err free_old_name(const struct member_dir *m, struct why *why)
 {
     if (!has_old(m, m->data.id) || is_partly_moved(m))
         return 0;
@@ -321,7 +322,7 @@ static int free_old_name(const struct member_dir *m, struct why *why)
 }
 
 /* When the data is served again, a --force-new-cluster in the flags was meant for other data. */
-static int disable_force_flag(const char *directory, struct why *why)
+static enum err disable_force_flag(const char *directory, struct why *why)
 {
     const struct path path = path_add(directory, MEMBER_DIR_FORCED);
 
@@ -329,11 +330,11 @@ static int disable_force_flag(const char *directory, struct why *why)
 }
 
 /* Without its ID, the data is served again if the operator renames it to raftd-data. */
-static int set_aside(const struct member_dir *m, struct why *why)
+static enum err set_aside(const struct member_dir *m, struct why *why)
 {
     const struct path old = old_path(m, m->data.id);
     const char *current = m->current.text;
-    int err = remove_durably(current, "/ballast", why); /* the next member needs that space */
+    enum err err = remove_durably(current, "/ballast", why); /* the next member needs that space */
 
     if (err == 0)
         err = disable_force_flag(current, why);
@@ -350,10 +351,10 @@ static int set_aside(const struct member_dir *m, struct why *why)
 }
 
 /* Takes the lock of datadir_open without reading the identity, which may be corrupt. */
-static int set_aside_unless_running(const struct member_dir *m, struct why *why)
+static enum err set_aside_unless_running(const struct member_dir *m, struct why *why)
 {
     const int lock = open(m->current.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int err = 0;
+    enum err err = 0;
 
     if (lock < 0)
         return file_failed(why, "open", m->current.text);
@@ -365,10 +366,10 @@ static int set_aside_unless_running(const struct member_dir *m, struct why *why)
     return err;
 }
 
-static int bring_back(const struct member_dir *m, struct why *why)
+static enum err bring_back(const struct member_dir *m, struct why *why)
 {
     static const char *const blank_files[] = {"/lock", "/raftd", "/raftd.new", (ID_FILE ".new")};
-    int err = 0;
+    enum err err = 0;
 
     if (dir_contains(m->datadir.text, "/kv")) /* another raftd has started meanwhile */
         return why_set(why, ERR_LOCKED, "%.200s is in use by another process", m->datadir.text);
@@ -380,9 +381,9 @@ static int bring_back(const struct member_dir *m, struct why *why)
     return err;
 }
 
-int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why)
+enum err member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (plan.sets_aside)
         err = set_aside_unless_running(m, why);
@@ -443,9 +444,9 @@ static struct marker take_fingerprints(const struct member_dir *m, struct datadi
     return marker;
 }
 
-static int write_markers(const struct member_dir *m, struct datadir *d, uint64_t id, struct why *why)
+static enum err write_markers(const struct member_dir *m, struct datadir *d, uint64_t id, struct why *why)
 {
-    int err = dir_make_with_parents(path_add(m->top.text, SNAP).text, why);
+    enum err err = dir_make_with_parents(path_add(m->top.text, SNAP).text, why);
 
     if (err != 0)
         return err;
@@ -478,11 +479,11 @@ static void update_markers(const struct member_dir *m)
     datadir_close(d);
 }
 
-static int tie_to_marker(const struct member_dir *m, struct why *why)
+static enum err tie_to_marker(const struct member_dir *m, struct why *why)
 {
     struct datadir *d = NULL;
     struct why cause = {};
-    int err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
+    enum err err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
 
     if (err != 0)
         return err;
@@ -500,19 +501,19 @@ static int tie_to_marker(const struct member_dir *m, struct why *why)
 }
 
 /* An etcd that was killed may have left a file of the guard's name. */
-int member_dir_guard(const char *top, struct why *why)
+enum err member_dir_guard(const char *top, struct why *why)
 {
     const struct path guard = path_add(top, MEMBER_DIR_GUARD);
 
     (void)unlink(guard.text);
-    const int err = dir_make_with_parents(guard.text, why);
+    const enum err err = dir_make_with_parents(guard.text, why);
     return err != 0 ? err : file_explain(why, dir_sync_parent(guard.text), "sync the directory of", guard.text);
 }
 
-int member_dir_mark(const struct member_dir *m, struct why *why)
+enum err member_dir_mark(const struct member_dir *m, struct why *why)
 {
     struct why cause = {};
-    int err = 0;
+    enum err err = 0;
 
     if (dir_contains(m->datadir.text, ID_FILE))
         update_markers(m);
@@ -532,7 +533,7 @@ void member_dir_record_reset(const struct member_dir *m)
     const char *text = "raftd created this directory because the previous one was missing.\n"
                        "Delete this file to end the condition data_was_missing;\n" MARKER_MANUAL ".\n";
     const struct path path = path_add(m->datadir.text, MEMBER_DIR_RESET);
-    int err = file_save(path.text, text, strlen(text));
+    enum err err = file_save(path.text, text, strlen(text));
 
     if (err == 0)
         err = dir_sync(m->datadir.text);
@@ -600,9 +601,9 @@ struct why member_dir_describe_old(const char *top)
     }
     free(names);
     if (count > 0)
-        why_set(&message, 0,
-                "the data from before %d reset%s of this member uses %" PRIu64
-                " MiB; delete raftd-data.old-* in --data-dir when you no longer need it; " MARKER_MANUAL,
-                count, text_plural((uint64_t)count), howmany(bytes, 1u << 20));
+        why_printf(&message,
+                   "the data from before %d reset%s of this member uses %" PRIu64
+                   " MiB; delete raftd-data.old-* in --data-dir when you no longer need it; " MARKER_MANUAL,
+                   count, text_plural((uint64_t)count), howmany(bytes, 1u << 20));
     return message;
 }

@@ -19,6 +19,7 @@
 #ifndef CMD_AS_ETCD_MEMBER_DIR_H
 #define CMD_AS_ETCD_MEMBER_DIR_H
 
+#include "base/err.h"
 #include "cmd/as_etcd/marker.h"
 #include "cmd/start/plan.h"
 #include "store/disk/file.h"
@@ -43,32 +44,32 @@ struct member_dir {
     struct marker data;   /* the copy with the data */
     struct start_directory facts;
     struct start_choice choice;
-    int err; /* 0, or the error from reading an ID, which `why` explains */
+    enum err err; /* 0, or the error from reading an ID, which `why` explains */
     struct why why;
 };
 
 /* Describes the --data-dir `top` in *m, as far as step 1 of a plan needs it. Changes no files. */
 void member_dir_inspect(struct member_dir *m, const char *top);
 /* Explains a refusal of that step, and returns ERR_NOT_FOUND. */
-int member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why);
+enum err member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why);
 /* Returns whether the data has been served without a marker, as by release 0.5.0. */
 bool member_dir_predates_marker(const struct member_dir *m, const struct datadir *d);
 /* Sets stale data aside, and moves `source` to `datadir`. Returns ERR_LOCKED if a member is running
  * on the stale data. If a crash interrupts the function, the next start completes its work. */
-int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why);
+enum err member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why);
 /* Ties raftd's data to the marker, by storing the marker's ID with the data. Data that already has
  * an ID keeps it, and gets its marker back. Other data gets a new marker only if no member has
  * served it yet. If the marker exists, the guard is created too.
  *
  * The function creates `datadir` if that is missing, so call it after any import of etcd's data. */
-int member_dir_mark(const struct member_dir *m, struct why *why);
+enum err member_dir_mark(const struct member_dir *m, struct why *why);
 /* Creates the file MEMBER_DIR_RESET. Call it after member_dir_mark. After a failure, or a crash
  * between the two calls, only the log shows the reset. */
 void member_dir_record_reset(const struct member_dir *m);
 /* Removes that file, once the member has joined a cluster and gets its keys from there. */
 void member_dir_forget_reset(const char *datadir);
 /* Creates the guard durably, unless it exists. */
-int member_dir_guard(const char *top, struct why *why);
+enum err member_dir_guard(const char *top, struct why *why);
 
 /* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.
  * If that data is stale, sets *warning to a message that says how to restore the marker. `warning`

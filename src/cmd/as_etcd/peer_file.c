@@ -24,7 +24,7 @@ bool peer_file_load(const char *datadir, struct peer_file *out)
     return text_copy(out->recorded, sizeof out->recorded, text_cut(&rest, '\n')) == 0;
 }
 
-int peer_file_save(const char *datadir, const struct options *o, const char *recorded, struct why *why)
+enum err peer_file_save(const char *datadir, const struct options *o, const char *recorded, struct why *why)
 {
     const struct path path = path_add(datadir, PEER_FILE);
     char text[PEER_FILE_SIZE], saved[PEER_FILE_SIZE] = "";
@@ -35,10 +35,10 @@ int peer_file_save(const char *datadir, const struct options *o, const char *rec
     return file_explain(why, file_replace(path.text, text, strlen(text)), "write", path.text);
 }
 
-int peer_file_remove(const char *datadir, struct why *why)
+enum err peer_file_remove(const char *datadir, struct why *why)
 {
     const struct path path = path_add(datadir, PEER_FILE);
-    int err = file_remove(path.text);
+    enum err err = file_remove(path.text);
 
     if (err == 0)
         err = dir_sync(datadir);

@@ -18,10 +18,10 @@ struct peer_file {
 /* Returns false if the file is missing or invalid. */
 bool peer_file_load(const char *datadir, struct peer_file *out);
 /* Saves o->flag_peer and `recorded`, unless the file already has them. */
-int peer_file_save(const char *datadir, const struct options *o, const char *recorded, struct why *why);
+enum err peer_file_save(const char *datadir, const struct options *o, const char *recorded, struct why *why);
 
 /* Removes the file durably, if there is one. */
-int peer_file_remove(const char *datadir, struct why *why);
+enum err peer_file_remove(const char *datadir, struct why *why);
 bool peer_file_exists(const char *datadir);
 
 /* Returns whether a connection to `peer` would arrive at one of the member's peer listeners. */

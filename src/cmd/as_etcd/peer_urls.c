@@ -28,7 +28,7 @@ static bool covers(const struct address *listener, const struct address *other)
 }
 
 /* The kernel would refuse a listener that another one covers. */
-static int add_listener(struct as_etcd *e, unsigned *count, struct address next, struct why *why)
+static enum err add_listener(struct as_etcd *e, unsigned *count, struct address next, struct why *why)
 {
     unsigned kept = 0;
 
@@ -69,7 +69,7 @@ static void set_listeners(struct as_etcd *e, struct options *o, unsigned count)
     o->peer_listener_count = count - 1;
 }
 
-static int read_listen_urls(struct as_etcd *e, struct options *o, struct why *why)
+static enum err read_listen_urls(struct as_etcd *e, struct options *o, struct why *why)
 {
     struct view list = urls_of(e, "listen-peer-urls", DEFAULT_PEER_URL);
     unsigned count = 0;
@@ -86,7 +86,7 @@ static int read_listen_urls(struct as_etcd *e, struct options *o, struct why *wh
     return 0;
 }
 
-static int read_advertised_urls(struct as_etcd *e, struct options *o, struct why *why)
+static enum err read_advertised_urls(struct as_etcd *e, struct options *o, struct why *why)
 {
     for (struct view list = urls_of(e, "initial-advertise-peer-urls", ""); urls_has_more(list);) {
         struct address next = {};
@@ -110,7 +110,7 @@ struct listing {
 };
 
 /* Removes the next NAME=URL from the list, and adds it to *out. */
-static int take_listed(struct view *list, struct listing *out, struct why *why)
+static enum err take_listed(struct view *list, struct listing *out, struct why *why)
 {
     struct view url = text_word(list, URLS_SEPARATORS);
     const struct view name = text_cut(&url, '=');
@@ -144,7 +144,7 @@ static bool resolve_alike(const struct address *a, const struct address *b)
 }
 
 /* Collects the other members in e->members. This member's entry is the default for e->peer. */
-static int read_initial_cluster(struct as_etcd *e, struct options *o, struct why *why)
+static enum err read_initial_cluster(struct as_etcd *e, struct options *o, struct why *why)
 {
     struct listing all = {};
 
@@ -170,7 +170,7 @@ static int read_initial_cluster(struct as_etcd *e, struct options *o, struct why
     return 0;
 }
 
-static int translate_cluster(struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_cluster(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *state = flags_get(&e->flags, "initial-cluster-state");
 
@@ -285,9 +285,9 @@ static void set_addresses(struct as_etcd *e, struct options *o)
     o->peer_url = e->peer_url;
 }
 
-int as_etcd_translate_peer_urls(struct as_etcd *e, struct options *o, struct why *why)
+enum err as_etcd_translate_peer_urls(struct as_etcd *e, struct options *o, struct why *why)
 {
-    int err = read_listen_urls(e, o, why);
+    enum err err = read_listen_urls(e, o, why);
 
     if (err == 0)
         err = read_advertised_urls(e, o, why);

@@ -22,10 +22,10 @@ static struct path draft_path(const struct options *o)
     return path_add(o->datadir, ".import");
 }
 
-static int create(const struct options *o, struct datadir **out, struct why *why)
+static enum err create(const struct options *o, struct datadir **out, struct why *why)
 {
     const struct path draft = draft_path(o);
-    const int err = file_remove_tree(draft.text, why);
+    const enum err err = file_remove_tree(draft.text, why);
 
     return err != 0 ? err : datadir_create(draft.text, "raftd etcd", out, why);
 }
@@ -94,8 +94,8 @@ static void log_excess(void *context, const struct record *r)
     bytes_clear(&key);
 }
 
-static int import_into(struct datadir *datadir, const struct options *o, const struct etcd_dir *etcd,
-                       struct import_info *facts, struct why *why)
+static enum err import_into(struct datadir *datadir, const struct options *o, const struct etcd_dir *etcd,
+                            struct import_info *facts, struct why *why)
 {
     const struct redo_source source = {
         .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = password_hash_now};
@@ -111,7 +111,7 @@ static int import_into(struct datadir *datadir, const struct options *o, const s
                                                                 .context = &excesses});
     struct reader *dump = import_reader(import);
     struct members *members = xcalloc(1, sizeof *members);
-    int err = 0;
+    enum err err = 0;
 
     (void)dump_read_header(dump);
     list_members(o, etcd, members); /* after the history has its time: see history_conditions.c */
@@ -148,11 +148,11 @@ static void log_result(const struct import_info *f)
         log_warn("imported keys whose lease etcd has lost: they do not expire keys=%" PRIu64, f->lost_leases);
 }
 
-int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why)
+enum err takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
     struct import_info facts = {};
     struct datadir *datadir = NULL;
-    int err = etcd_dir_check_complete(etcd, why);
+    enum err err = etcd_dir_check_complete(etcd, why);
 
     if (err != 0)
         return err;
@@ -167,11 +167,11 @@ int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, 
     return err;
 }
 
-int takeover_draft_empty(const struct options *o, struct why *why)
+enum err takeover_draft_empty(const struct options *o, struct why *why)
 {
     struct identity identity = {.id = clock_random_id()};
     struct datadir *datadir = NULL;
-    int err = create(o, &datadir, why);
+    enum err err = create(o, &datadir, why);
 
     snprintf(identity.name, sizeof identity.name, "%s", o->name);
     if (err == 0)
@@ -191,11 +191,11 @@ struct takeover_checksum takeover_draft_checksum(const struct etcd_dir *etcd)
     return lines;
 }
 
-int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why)
+enum err takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
     const struct takeover_checksum lines = takeover_draft_checksum(etcd);
     const struct path draft = draft_path(o);
-    int err = etcd_dir_sync(etcd, why);
+    enum err err = etcd_dir_sync(etcd, why);
 
     if (err == 0)
         err = peer_file_save(draft.text, o, o->peer, why);

@@ -6,6 +6,7 @@
 #ifndef CMD_AS_ETCD_TAKEOVER_DRAFT_H
 #define CMD_AS_ETCD_TAKEOVER_DRAFT_H
 
+#include "base/err.h"
 #include "cmd/as_etcd/etcd_takeover.h"
 #include "etcd_files/etcd_dir.h"
 #include "raft/raft.h"
@@ -17,11 +18,11 @@ uint64_t takeover_draft_cluster_id(const struct etcd_dir *etcd);
 
 /* Makes a draft with etcd's data, as a new cluster in which this member is the only voter. Unless
  * o->has_force_flag is set, etcd's other members are listed as unstarted. */
-int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why);
+enum err takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why);
 /* Makes a draft without data, for a member that will join a cluster. */
-int takeover_draft_empty(const struct options *o, struct why *why);
+enum err takeover_draft_empty(const struct options *o, struct why *why);
 /* Adds the checksum of etcd's files to the draft, and renames it to DATADIR. */
-int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why);
+enum err takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why);
 void takeover_draft_remove(const struct options *o); /* harmless if there is no draft */
 
 /* The content of ETCD_TAKEOVER_FILE: a line with the checksum of etcd's files, and one with that of

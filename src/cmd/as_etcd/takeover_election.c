@@ -96,7 +96,7 @@ void takeover_election_set_join(struct options *o, const struct etcd_dir *etcd, 
     o->rejoin = false;
 }
 
-static int check_own_address(const struct options *o, const struct etcd_listed_member *self, struct why *why)
+static enum err check_own_address(const struct options *o, const struct etcd_listed_member *self, struct why *why)
 {
     if (self == NULL || peer_file_reach(o, self->peer) != SOCKET_REACHES_NOT)
         return 0;
@@ -108,7 +108,7 @@ static int check_own_address(const struct options *o, const struct etcd_listed_m
                    self->peer, o->flag_peer);
 }
 
-int takeover_election_check(const struct options *o, const struct etcd_dir *etcd, struct why *why)
+enum err takeover_election_check(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
     const struct etcd_membership *all = &etcd->members;
     const struct etcd_listed_member *self = etcd_membership_find(all, etcd->wal.member);
@@ -225,19 +225,19 @@ static void check_link(struct election *e, struct peer_state *state, struct addr
         state->is_linked = takeover_report_try_link(e->node, to, &cause) == 0;
     if (!state->is_linked) {
         r->lacks_link = true;
-        why_set(&state->description, 0, "accepts no peer link (%s)", cause.text);
+        why_printf(&state->description, "accepts no peer link (%s)", cause.text);
         return;
     }
     r->lacks_link = !has_linked_back(e, r);
     CHECK(self->linked_count < RAFT_MEMBERS_MAX);
     self->linked[self->linked_count++] = r->log.member;
     if (r->lacks_link && r->etcd_cluster == self->etcd_cluster)
-        why_set(&state->description, 0, "has no peer link to this member at %s", e->o->peer);
+        why_printf(&state->description, "has no peer link to this member at %s", e->o->peer);
     else
-        why_set(&state->description, 0, "%s", describe_report(e, r));
+        why_printf(&state->description, "%s", describe_report(e, r));
 }
 
-static enum peer_rank rank_of(const struct election *e, int poll_err, const struct takeover_report *r)
+static enum peer_rank rank_of(const struct election *e, enum err poll_err, const struct takeover_report *r)
 {
     if (poll_err == ERR_NOT_FOUND)
         return PEER_RUNS_ETCD;
@@ -257,7 +257,7 @@ static void poll_peer(struct election *e, unsigned i)
     const raft_time began = clock_now_ms();
     struct why cause = {};
     struct address to;
-    int err = address_parse(e->peers.addresses[i], &to);
+    enum err err = address_parse(e->peers.addresses[i], &to);
 
     if (err == 0)
         err = takeover_report_fetch(e->node, to, report, &cause);
@@ -268,13 +268,13 @@ static void poll_peer(struct election *e, unsigned i)
         state->has_reported = true;
         check_link(e, state, to, report);
     } else if (err == ERR_PERMISSION) {
-        why_set(&state->description, 0, "fails peer authentication (%s)", cause.text);
+        why_printf(&state->description, "fails peer authentication (%s)", cause.text);
     } else if (err == ERR_UNREACHABLE || err == ERR_TIMEOUT) {
-        why_set(&state->description, 0, "(%s) is down or unreachable", name_at(e, e->peers.addresses[i]));
+        why_printf(&state->description, "(%s) is down or unreachable", name_at(e, e->peers.addresses[i]));
     } else if (err == ERR_NOT_FOUND) {
-        why_set(&state->description, 0, "runs etcd");
+        why_printf(&state->description, "runs etcd");
     } else {
-        why_set(&state->description, 0, "does not respond as raftd");
+        why_printf(&state->description, "does not respond as raftd");
     }
     state->rank = rank_of(e, err, report);
     if (!state->has_reported && clock_now_ms() - began > TAKEOVER_SLOW_MS)
@@ -315,7 +315,7 @@ static void check_space(struct election *e)
     if (e->view.has_draft) /* the data already takes its space */
         return;
     if (free_mib < needed_mib)
-        why_set(&e->shortage, 0, "the data needs %" PRIu64 " MiB of free disk space", needed_mib);
+        why_printf(&e->shortage, "the data needs %" PRIu64 " MiB of free disk space", needed_mib);
 }
 
 /* Returns the check that this member has failed in its rehearsal, or "". */
@@ -360,29 +360,29 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
 
     for (unsigned i = 0; i < e->view.report_count; i++) {
         if (is_excluded_by(e, &e->reports[i])) {
-            why_set(&wait, 0,
-                    "a raftd cluster has taken over, and does not expect this member; to join it, add this member "
-                    "again with a new --data-dir");
+            why_printf(&wait,
+                       "a raftd cluster has taken over, and does not expect this member; to join it, add this member "
+                       "again with a new --data-dir");
             return wait;
         }
     }
     if (e->saved_vote.is_used)
-        why_set(&wait, 0,
-                "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
-                "cluster, or abandon the takeover on all members");
+        why_printf(&wait,
+                   "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
+                   "cluster, or abandon the takeover on all members");
     else if (d.action == TAKEOVER_ABSTAIN && obstacle_of(e)[0] != '\0')
-        why_set(&wait, 0, "this member cannot take over: %.250s; change it back to etcd, and correct that",
-                obstacle_of(e));
+        why_printf(&wait, "this member cannot take over: %.250s; change it back to etcd, and correct that",
+                   obstacle_of(e));
     else if (d.action == TAKEOVER_ABSTAIN)
-        why_set(&wait, 0, "this member cannot take over: %s; %s", e->shortage.text, way_back);
+        why_printf(&wait, "this member cannot take over: %s; %s", e->shortage.text, way_back);
     else if (d.action == TAKEOVER_AWAIT_MAJORITY)
-        why_set(&wait, 0, "waiting until %u of etcd's %u voters are ready to take over; %s", voters / 2 + 1, voters,
-                way_back);
+        why_printf(&wait, "waiting until %u of etcd's %u voters are ready to take over; %s", voters / 2 + 1, voters,
+                   way_back);
     else if (d.action == TAKEOVER_AWAIT_VOTES)
-        why_set(&wait, 0, "waiting until %u of etcd's %u voters have agreed to this member's import; %s",
-                voters / 2 + 1, voters, way_back);
+        why_printf(&wait, "waiting until %u of etcd's %u voters have agreed to this member's import; %s",
+                   voters / 2 + 1, voters, way_back);
     else
-        why_set(&wait, 0, "waiting for the import at %s; %s", name_of(e, d.other.member), way_back);
+        why_printf(&wait, "waiting for the import at %s; %s", name_of(e, d.other.member), way_back);
     return wait;
 }
 
@@ -400,8 +400,8 @@ static void report_wait(struct election *e, struct takeover_decision d)
 
     for (enum peer_rank rank = PEER_HAS_PROBLEM; rank < PEER_RANKS; rank++)
         list_peers(e, rank, &peers);
-    why_set(&status, 0, "%s%s%.*s; " MANUAL, describe_wait(e, d).text, e->own_link.text, (int)peers.size,
-            (const char *)peers.data);
+    why_printf(&status, "%s%s%.*s; " MANUAL, describe_wait(e, d).text, e->own_link.text, (int)peers.size,
+               (const char *)peers.data);
     bytes_clear(&peers);
     if (strcmp(status.text, e->status.text) == 0)
         return;
@@ -423,13 +423,13 @@ static void publish(const struct election *e)
 }
 
 /* is_importing stays set until the next decision, so that no other member begins in between. */
-static int import(struct election *e, struct why *why)
+static enum err import(struct election *e, struct why *why)
 {
     e->view.self.is_importing = true;
     publish(e);
     (void)node_set_condition(e->node, CONDITION_TAKEOVER_WAITING, "this member is importing etcd's data");
     e->status.text[0] = '\0';
-    const int err = takeover_draft_import(e->o, e->etcd, why);
+    const enum err err = takeover_draft_import(e->o, e->etcd, why);
     e->view.has_draft = err == 0;
     if (err != 0)
         log_error("the import has failed, and etcd has no quorum: to-do=\"correct the error, or restart the members as "
@@ -437,9 +437,9 @@ static int import(struct election *e, struct why *why)
     return err;
 }
 
-static int vote(struct election *e, struct takeover_log candidate, struct why *why)
+static enum err vote(struct election *e, struct takeover_log candidate, struct why *why)
 {
-    int err = etcd_dir_sync(e->etcd, why);
+    enum err err = etcd_dir_sync(e->etcd, why);
 
     e->saved_vote.log = candidate;
     if (err == 0)
@@ -454,9 +454,9 @@ static int vote(struct election *e, struct takeover_log candidate, struct why *w
     return 0;
 }
 
-static int join(struct election *e, struct takeover_decision d, struct why *why)
+static enum err join(struct election *e, struct takeover_decision d, struct why *why)
 {
-    const int err = vote(e, d.other, why);
+    const enum err err = vote(e, d.other, why);
 
     takeover_election_set_join(e->o, e->etcd, e->peers.addresses[e->senders[d.report]]);
     e->is_done = true;
@@ -465,9 +465,9 @@ static int join(struct election *e, struct takeover_decision d, struct why *why)
     return takeover_draft_empty(e->o, why);
 }
 
-static int act(struct election *e, struct takeover_decision d, struct why *why)
+static enum err act(struct election *e, struct takeover_decision d, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     e->action = d.action;
     e->view.self.is_importing = false;
@@ -512,13 +512,13 @@ static void check_own_link(struct election *e)
     if (takeover_report_fetch(e->node, own, &report, &cause) != 0)
         return;
     if (takeover_report_try_link(e->node, own, &cause) != 0)
-        why_set(&e->own_link, 0, "; its own address accepts no peer link (%s)", cause.text);
+        why_printf(&e->own_link, "; its own address accepts no peer link (%s)", cause.text);
 }
 
-static int elect(void *election, struct node *node, struct why *why)
+static enum err elect(void *election, struct node *node, struct why *why)
 {
     struct election *e = election;
-    int err = 0;
+    enum err err = 0;
 
     e->node = node;
     e->patient_until = clock_now_ms() + TAKEOVER_PATIENCE_MS;
@@ -537,10 +537,10 @@ static int elect(void *election, struct node *node, struct why *why)
 }
 
 /* A killed process may have left its vote unsynced, so the vote is saved again. */
-static int recover_vote(struct election *e, struct why *why)
+static enum err recover_vote(struct election *e, struct why *why)
 {
     struct takeover_vote found;
-    const int err = takeover_vote_load(e->o->etcd_dir, &found, why);
+    const enum err err = takeover_vote_load(e->o->etcd_dir, &found, why);
 
     e->saved_vote =
         (struct takeover_vote){.checksum = e->etcd->checksum, .data_checksum = etcd_dir_data_checksum(e->etcd)};
@@ -555,10 +555,10 @@ static int recover_vote(struct election *e, struct why *why)
     return vote(e, found.log, why);
 }
 
-static int run_server_without_data(struct election *e, struct why *why)
+static enum err run_server_without_data(struct election *e, struct why *why)
 {
     const struct path directory = path_add(e->o->datadir, ".waiting");
-    int err = file_remove_tree(directory.text, why);
+    enum err err = file_remove_tree(directory.text, why);
 
     if (err == 0)
         err = run_unjoined(e->o, directory.text, elect, e, why);
@@ -566,9 +566,9 @@ static int run_server_without_data(struct election *e, struct why *why)
     return err;
 }
 
-int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct why *why)
+enum err takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
-    int err = takeover_election_check(o, etcd, why);
+    enum err err = takeover_election_check(o, etcd, why);
 
     if (err != 0)
         return err;

@@ -3,6 +3,7 @@
 #ifndef CMD_AS_ETCD_TAKEOVER_ELECTION_H
 #define CMD_AS_ETCD_TAKEOVER_ELECTION_H
 
+#include "base/err.h"
 #include "cmd/as_etcd/etcd_takeover.h"
 #include "etcd_files/etcd_dir.h"
 
@@ -10,12 +11,12 @@
  * (takeover_draft.h), which the caller publishes. Meanwhile a server without data responds on the
  * member's ports, from the temporary directory DATADIR.waiting. Returns ERR_STOPPED after SIGTERM
  * or SIGINT. */
-int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct why *why);
+enum err takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct why *why);
 /* Makes the server join through the other members of etcd's cluster, by setting o->join.
  * `first` is the peer address to try first, and may be "". */
 void takeover_election_set_join(struct options *o, const struct etcd_dir *etcd, const char *first);
 /* Returns ERR_REFUSED if raftd cannot keep the members of etcd's cluster. Such a fault would
  * otherwise appear only after the guard has stopped etcd. takeover_election_run calls it first. */
-int takeover_election_check(const struct options *o, const struct etcd_dir *etcd, struct why *why);
+enum err takeover_election_check(const struct options *o, const struct etcd_dir *etcd, struct why *why);
 
 #endif

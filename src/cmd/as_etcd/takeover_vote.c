@@ -31,7 +31,7 @@ static bool parse(const char *text, struct takeover_vote *vote)
     return strcmp(text, expected) == 0;
 }
 
-static int load_use(const char *top, struct takeover_vote *vote, struct why *why)
+static enum err load_use(const char *top, struct takeover_vote *vote, struct why *why)
 {
     const struct path path = path_add(top, USE_FILE);
     char text[VOTE_SIZE] = "";
@@ -47,7 +47,7 @@ static int load_use(const char *top, struct takeover_vote *vote, struct why *why
     return 0;
 }
 
-static int save_use(const char *top, const struct takeover_vote *vote, struct why *why)
+static enum err save_use(const char *top, const struct takeover_vote *vote, struct why *why)
 {
     const struct path path = path_add(top, USE_FILE);
     char text[VOTE_SIZE];
@@ -56,7 +56,7 @@ static int save_use(const char *top, const struct takeover_vote *vote, struct wh
     return file_explain(why, file_replace(path.text, text, strlen(text)), "write", path.text);
 }
 
-int takeover_vote_load(const char *top, struct takeover_vote *out, struct why *why)
+enum err takeover_vote_load(const char *top, struct takeover_vote *out, struct why *why)
 {
     const struct path path = path_add(top, VOTE_FILE);
     struct takeover_vote vote = {};
@@ -75,11 +75,11 @@ int takeover_vote_load(const char *top, struct takeover_vote *out, struct why *w
     return load_use(top, out, why);
 }
 
-int takeover_vote_save(const char *top, const struct takeover_vote *vote, struct why *why)
+enum err takeover_vote_save(const char *top, const struct takeover_vote *vote, struct why *why)
 {
     const struct path path = path_add(top, VOTE_FILE);
     char text[VOTE_SIZE];
-    int err = member_dir_guard(top, why);
+    enum err err = member_dir_guard(top, why);
 
     if (err != 0)
         return err;
@@ -90,7 +90,7 @@ int takeover_vote_save(const char *top, const struct takeover_vote *vote, struct
     return save_use(top, vote, why);
 }
 
-int takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why)
+enum err takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why)
 {
     struct takeover_vote vote = {};
 
@@ -104,7 +104,7 @@ int takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct
 
     vote.data_checksum = etcd_dir_data_checksum(etcd);
     vote.is_used = true;
-    const int err = save_use(top, &vote, why);
+    const enum err err = save_use(top, &vote, why);
 
     /* A member must start after an upgrade from that release even if its disk is full. */
     return is_from_0_6_0 ? 0 : err;

@@ -7,6 +7,7 @@
 #ifndef CMD_AS_ETCD_TAKEOVER_VOTE_H
 #define CMD_AS_ETCD_TAKEOVER_VOTE_H
 
+#include "base/err.h"
 #include "etcd_files/etcd_dir.h"
 #include "server/join/takeover_report.h"
 
@@ -22,10 +23,10 @@ struct takeover_vote {
 };
 
 /* Reads the vote, or zeroes *out if there is none. */
-int takeover_vote_load(const char *top, struct takeover_vote *out, struct why *why);
+enum err takeover_vote_load(const char *top, struct takeover_vote *out, struct why *why);
 /* Creates the guard, and replaces the vote atomically and durably. */
-int takeover_vote_save(const char *top, const struct takeover_vote *vote, struct why *why);
+enum err takeover_vote_save(const char *top, const struct takeover_vote *vote, struct why *why);
 /* Marks the vote as used, if there is one. */
-int takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why);
+enum err takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why);
 
 #endif

@@ -33,7 +33,7 @@ static void warn_of_no_effect(struct as_etcd *e, const char *const *restrictions
 
 /* ---- clients ---- */
 
-static int read_version(const struct as_etcd *e, const char *flag, bool *is_tls13, struct why *why)
+static enum err read_version(const struct as_etcd *e, const char *flag, bool *is_tls13, struct why *why)
 {
     const char *version = flags_get(&e->flags, flag);
 
@@ -43,7 +43,7 @@ static int read_version(const struct as_etcd *e, const char *flag, bool *is_tls1
     return 0;
 }
 
-static int translate_protocol(const struct as_etcd *e, struct tls_policy *p, struct why *why)
+static enum err translate_protocol(const struct as_etcd *e, struct tls_policy *p, struct why *why)
 {
     bool allows_tls13 = false;
 
@@ -59,7 +59,7 @@ static int translate_protocol(const struct as_etcd *e, struct tls_policy *p, str
 }
 
 /* raftd's own variables stay strict. */
-static int omit_client_tls(struct as_etcd *e, struct options *o, struct why *why)
+static enum err omit_client_tls(struct as_etcd *e, struct options *o, struct why *why)
 {
     if (o->tls_cert != NULL && !has(e, "cert-file"))
         return why_set(why, ERR_INVALID, "RAFTD_TLS_CERT requires an https URL in --listen-client-urls");
@@ -92,7 +92,7 @@ static void require_client_certificates(struct as_etcd *e, struct options *o)
     };
 }
 
-int as_etcd_translate_client_tls(struct as_etcd *e, struct options *o, struct why *why)
+enum err as_etcd_translate_client_tls(struct as_etcd *e, struct options *o, struct why *why)
 {
     const struct endpoint *https = as_etcd_find_https_url(o);
 
@@ -131,7 +131,7 @@ static void drop_peer_files(struct as_etcd *e, struct options *o, const char *re
     o->peer_tls = (struct peer_tls_options){};
 }
 
-static int use_peer_files(struct as_etcd *e, struct peer_tls_options *p, struct why *why)
+static enum err use_peer_files(struct as_etcd *e, struct peer_tls_options *p, struct why *why)
 {
     as_etcd_ignore(e, "peer-auto-tls");
     p->cert_for_etcd = flags_get(&e->flags, "peer-client-cert-file");
@@ -152,7 +152,7 @@ static int use_peer_files(struct as_etcd *e, struct peer_tls_options *p, struct 
     return 0;
 }
 
-int as_etcd_translate_peer_tls(struct as_etcd *e, struct options *o, struct why *why)
+enum err as_etcd_translate_peer_tls(struct as_etcd *e, struct options *o, struct why *why)
 {
     const bool has_cert = o->peer_tls.cert != NULL, is_automatic = has(e, "peer-auto-tls") && !has_cert;
 

@@ -24,7 +24,7 @@ void as_etcd_ignore(struct as_etcd *e, const char *flag)
         bytes_printf(&e->ignored, " %s", flag);
 }
 
-static int translate_row(struct as_etcd *e, const struct flag *flag, struct options *o, struct why *why)
+static enum err translate_row(struct as_etcd *e, const struct flag *flag, struct options *o, struct why *why)
 {
     const char *value = flags_get(&e->flags, flag->name);
     char label[ETCD_FLAG_NAME_SIZE];
@@ -51,7 +51,7 @@ static int translate_row(struct as_etcd *e, const struct flag *flag, struct opti
     return 0;
 }
 
-static int translate_discovery(struct as_etcd *e, struct why *why)
+static enum err translate_discovery(struct as_etcd *e, struct why *why)
 {
     for (const struct flag *flag = flags_table; flag->name != NULL; flag++) {
         if (flag->use != FLAG_DISCOVERY || flags_get(&e->flags, flag->name) == NULL)
@@ -63,19 +63,19 @@ static int translate_discovery(struct as_etcd *e, struct why *why)
     return 0;
 }
 
-static int translate_validity(struct as_etcd *e, struct why *why)
+static enum err translate_validity(struct as_etcd *e, struct why *why)
 {
     uint64_t years = 1;
-    const int err = flags_get_number(&e->flags, "self-signed-cert-validity", &years, why);
+    const enum err err = flags_get_number(&e->flags, "self-signed-cert-validity", &years, why);
 
     e->auto_tls.years = MIN(MAX(years, 1), ETCD_SELF_SIGNED_YEARS_MAX);
     return err;
 }
 
-static int check_bcrypt_cost(struct as_etcd *e, struct why *why)
+static enum err check_bcrypt_cost(struct as_etcd *e, struct why *why)
 {
     uint64_t cost = PASSWORD_COST;
-    const int err = flags_get_number(&e->flags, "bcrypt-cost", &cost, why);
+    const enum err err = flags_get_number(&e->flags, "bcrypt-cost", &cost, why);
 
     if (cost > PASSWORD_COST)
         flags_warn(&e->flags,
@@ -88,8 +88,8 @@ static int check_bcrypt_cost(struct as_etcd *e, struct why *why)
 }
 
 /* Sets `option` to `factor` times the value of `flag`. */
-static int translate_size(const struct as_etcd *e, const char *flag, unsigned factor, struct options *o,
-                          const char *option, struct why *why)
+static enum err translate_size(const struct as_etcd *e, const char *flag, unsigned factor, struct options *o,
+                               const char *option, struct why *why)
 {
     const char *value = flags_get(&e->flags, flag);
     uint64_t size = 0;
@@ -105,15 +105,15 @@ static int translate_size(const struct as_etcd *e, const char *flag, unsigned fa
 }
 
 /* The option table has the bounds for both values, so the larger one passes through it first. */
-static int translate_quota(const struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_quota(const struct as_etcd *e, struct options *o, struct why *why)
 {
-    const int err = translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why);
+    const enum err err = translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why);
 
     o->imported_max_db_size = o->max_db_size;
     return err != 0 ? err : translate_size(e, "quota-backend-bytes", 1, o, "max-db-size", why);
 }
 
-static int translate_retention(struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_retention(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *mode = flags_get(&e->flags, "auto-compaction-mode");
     const char *value = flags_get(&e->flags, "auto-compaction-retention");
@@ -137,7 +137,7 @@ static int translate_retention(struct as_etcd *e, struct options *o, struct why 
 }
 
 /* A configuration file gives this duration in nanoseconds, without a unit. */
-static int translate_progress(const struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_progress(const struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *value = flags_get(&e->flags, "watch-progress-notify-interval");
     uint64_t time = 0;
@@ -154,7 +154,7 @@ static int translate_progress(const struct as_etcd *e, struct options *o, struct
     return 0;
 }
 
-static int translate_log_level(const struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_log_level(const struct as_etcd *e, struct options *o, struct why *why)
 {
     static const struct {
         const char *name;
@@ -229,7 +229,7 @@ static uint64_t parse_ttl_ms(struct view ttl)
 
 /* etcd reads --auth-token-ttl only for simple tokens, and the option ttl only for JWTs. raftd falls
  * back on the other setting, because without either its tokens do not expire. */
-static int translate_token_ttl(struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_token_ttl(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *provider = flags_get(&e->flags, "auth-token");
     struct view options = view_of_text(provider != NULL ? provider : "simple");
@@ -250,7 +250,7 @@ static int translate_token_ttl(struct as_etcd *e, struct options *o, struct why 
     return 0;
 }
 
-static int translate_directory(struct as_etcd *e, struct options *o, struct why *why)
+static enum err translate_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *given = flags_get(&e->flags, "data-dir");
     const char *name = flags_get(&e->flags, "name");
@@ -269,7 +269,7 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
 }
 
 /* An address is missing only after an error that has been collected, and would cause another. */
-static int complete_options(const struct as_etcd *e, struct options *o, struct why *why)
+static enum err complete_options(const struct as_etcd *e, struct options *o, struct why *why)
 {
     const bool has_addresses = e->client.port != 0 && e->peer.port != 0;
     struct why cause = {};
@@ -279,11 +279,11 @@ static int complete_options(const struct as_etcd *e, struct options *o, struct w
     return why_set(why, ERR_INVALID, "%s", cause.text);
 }
 
-int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
+enum err as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
 {
     const struct flags *f = &e->flags;
     const char *token = flags_get(f, "initial-cluster-token");
-    int err = 0;
+    enum err err = 0;
 
     o->etcd = (struct etcd_conventions){.names_etcd_flags = true,
                                         .uses_only_peer_urls = true,

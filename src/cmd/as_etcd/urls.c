@@ -36,7 +36,7 @@ static uint16_t free_port_for(const char *flag)
     return kinds[i].port;
 }
 
-int urls_take(struct view *list, const char *flag, struct address *out, struct why *why)
+enum err urls_take(struct view *list, const char *flag, struct address *out, struct why *why)
 {
     const struct view url = text_word(list, URLS_SEPARATORS);
     char text[sizeof "https://" + ADDRESS_MAX] = "";

@@ -47,20 +47,20 @@ struct conversion {
 
 /* ---- the options ---- */
 
-static int load_users_file(struct conversion *c, struct why *why)
+static enum err load_users_file(struct conversion *c, struct why *why)
 {
     struct users *users = users_new();
     uint8_t hash[USERS_HASH_SIZE];
 
     users_take_certificates(users, hash); /* so that a user needs no token */
-    const int err = users_load(users, c->users_file, hash, why);
+    const enum err err = users_load(users, c->users_file, hash, why);
     if (err == 0)
         users_list_file(users, &c->file_users);
     users_free(users);
     return err;
 }
 
-static int hash_password_file(const char *path, struct bytes *hash, struct why *why)
+static enum err hash_password_file(const char *path, struct bytes *hash, struct why *why)
 {
     char text[2 * PASSWORD_MAX_BYTES];
     const int size = file_load(path, text, sizeof text);
@@ -79,7 +79,7 @@ static int hash_password_file(const char *path, struct bytes *hash, struct why *
 
 /* ---- the source; these functions return errors without its name ---- */
 
-static int error_of(const struct reader *r, struct why *why)
+static enum err error_of(const struct reader *r, struct why *why)
 {
     *why = r->why;
     return r->err;
@@ -92,10 +92,10 @@ static void report_dumping(void *context, uint64_t)
     progress_line_count(&c->progress, "reading the store", dump_file_size(c->dump), 0);
 }
 
-static int open_datadir(struct conversion *c, const char *path, struct why *why)
+static enum err open_datadir(struct conversion *c, const char *path, struct why *why)
 {
     c->dump = dump_file_new(c->draft.text);
-    int err = file_explain(why, dump_file_create_nameless(c->dump), "create", c->draft.text);
+    enum err err = file_explain(why, dump_file_create_nameless(c->dump), "create", c->draft.text);
 
     dump_file_observe(c->dump, report_dumping, c);
     if (err == 0)
@@ -107,7 +107,7 @@ static int open_datadir(struct conversion *c, const char *path, struct why *why)
     return error_of(c->backup, why);
 }
 
-static int open_file(struct conversion *c, const char *path, struct why *why)
+static enum err open_file(struct conversion *c, const char *path, struct why *why)
 {
     c->stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     if (c->stream == NULL)
@@ -145,12 +145,12 @@ static void add_token_user(void *context, struct view name)
     bytes_append_char(&c->token_users, '\n');
 }
 
-static int read_source(struct conversion *c, struct why *why)
+static enum err read_source(struct conversion *c, struct why *why)
 {
     const struct path path = as_etcd_find_datadir(c->source);
     struct stat st;
     const bool is_directory = stat(path.text, &st) == 0 && S_ISDIR(st.st_mode);
-    int err = is_directory ? open_datadir(c, path.text, why) : open_file(c, c->source, why);
+    enum err err = is_directory ? open_datadir(c, path.text, why) : open_file(c, c->source, why);
     const struct export_options options = {.backup = c->backup,
                                            .dump = c->dump,
                                            .scratch = c->draft.text,
@@ -171,12 +171,12 @@ static int read_source(struct conversion *c, struct why *why)
 
 /* ---- the target ---- */
 
-static int write_pages(struct conversion *c, struct dump_file *file)
+static enum err write_pages(struct conversion *c, struct dump_file *file)
 {
     struct reader *pages = export_reader(c->export);
     EVP_MD_CTX *sha256 = EVP_MD_CTX_new();
     uint8_t digest[DUMP_SEAL_SIZE];
-    int err = 0;
+    enum err err = 0;
 
     CHECK_ALLOC(sha256 != NULL);
     CHECK_ALLOC(EVP_DigestInit(sha256, EVP_sha256()) == 1);
@@ -198,10 +198,10 @@ static int write_pages(struct conversion *c, struct dump_file *file)
     return err == 0 ? dump_file_write(file, dump_file_size(file), view_of(digest, sizeof digest)) : err;
 }
 
-static int write_target(struct conversion *c, struct why *why)
+static enum err write_target(struct conversion *c, struct why *why)
 {
     struct dump_file *file = dump_file_new(c->draft.text);
-    int err = file_remove(c->draft.text);
+    enum err err = file_remove(c->draft.text);
 
     if (err == 0)
         err = dump_file_create_new(file);
@@ -230,7 +230,7 @@ static bool is_snapshot_or_empty(const char *path)
 
 /* Swapped arguments must not destroy a backup. The rename would also replace a device, a pipe or a
  * link, where the user meant to write into it. */
-static int check_target(const struct conversion *c, struct why *why)
+static enum err check_target(const struct conversion *c, struct why *why)
 {
     const char *target = c->target;
     struct stat st;
@@ -308,10 +308,10 @@ static void conversion_clear(struct conversion *c)
     bytes_clear(&c->token_users);
 }
 
-static int convert(struct conversion *c, struct why *why)
+static enum err convert(struct conversion *c, struct why *why)
 {
     struct why cause = {};
-    int err = check_target(c, why);
+    enum err err = check_target(c, why);
 
     if (err == 0 && c->users_file != NULL)
         err = load_users_file(c, why);
@@ -351,7 +351,7 @@ int convert_main(int argc, char **argv)
     c.target = arguments[1];
     c.draft = path_add(c.target, ".part");
     guard_install();
-    const int err = convert(&c, &why);
+    const enum err err = convert(&c, &why);
 
     progress_line_erase(&c.progress);
     if (err == 0)

@@ -9,11 +9,11 @@
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
-static int apply_log(struct kv_store *kv, struct log_store *log, struct why *why)
+static enum err apply_log(struct kv_store *kv, struct log_store *log, struct why *why)
 {
     static struct kv_position position; /* these are too large for the stack */
     static struct log_state state;
-    int err = log_store_state(log, &state);
+    enum err err = log_store_state(log, &state);
 
     if (err != 0)
         return why_set(why, err, "the log cannot be read: %s", err_text(err));
@@ -28,24 +28,24 @@ static int apply_log(struct kv_store *kv, struct log_store *log, struct why *why
 }
 
 /* A data directory does not record whether its member had -users or -tls-client-ca. */
-static int write_backup(const struct identity *i, struct kv_store *kv, struct dump_file *file, struct why *why)
+static enum err write_backup(const struct identity *i, struct kv_store *kv, struct dump_file *file, struct why *why)
 {
     const enum auth_mode mode = auth_mode_needs_credentials(i->backup_auth) ? i->backup_auth : AUTH_MODE_UNKNOWN;
     struct dump_id id;
-    const int err = kv_store_backup(kv, i->cluster, BACKUP_WITH_USERS, mode, file, NULL, &id);
+    const enum err err = kv_store_backup(kv, i->cluster, BACKUP_WITH_USERS, mode, file, NULL, &id);
 
     if (err == ERR_CORRUPT)
         return why_set(why, err, "the store is corrupt: use another member, or see raftd recover -salvage");
     return err == 0 ? 0 : why_set(why, err, "a temporary backup cannot be written: %s", err_text(err));
 }
 
-static int back_up_copy(struct datadir *d, const char *directory, struct dump_file *file,
-                        struct progress_line *progress, struct why *why)
+static enum err back_up_copy(struct datadir *d, const char *directory, struct dump_file *file,
+                             struct progress_line *progress, struct why *why)
 {
     struct log_store *log = NULL;
     struct kv_store *kv = NULL;
     bool is_copied = false;
-    int err = log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
+    enum err err = log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     progress_line_count(progress, "copying the store", 0, 0);
     if (err == 0)
@@ -65,7 +65,7 @@ static int back_up_copy(struct datadir *d, const char *directory, struct dump_fi
     return err;
 }
 
-static int check_member(const struct datadir *d, struct why *why)
+static enum err check_member(const struct datadir *d, struct why *why)
 {
     if (datadir_identity(d)->joined == 0)
         return why_set(why, ERR_INVALID, "it has not joined a cluster yet, so it has no data");
@@ -74,12 +74,12 @@ static int check_member(const struct datadir *d, struct why *why)
     return datadir_check_log(d, why);
 }
 
-int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct progress_line *progress,
-                   struct why *why)
+enum err datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct progress_line *progress,
+                        struct why *why)
 {
     const struct path directory = path_add(scratch, ".store");
     struct datadir *d = NULL;
-    int err = datadir_open_read_only(path, &d, why);
+    enum err err = datadir_open_read_only(path, &d, why);
 
     if (err == 0)
         err = check_member(d, why);

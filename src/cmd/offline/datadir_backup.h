@@ -3,6 +3,7 @@
 #ifndef CMD_OFFLINE_DATADIR_BACKUP_H
 #define CMD_OFFLINE_DATADIR_BACKUP_H
 
+#include "base/err.h"
 #include "cmd/offline/progress.h"
 #include "store/disk/dump_file.h"
 
@@ -11,7 +12,7 @@
  * lose none that were, the backup includes every entry of the log, as raftd recover does. The
  * entries that the store lacks are applied to a temporary copy of the store, in a directory whose
  * path is `scratch` followed by ".store". */
-int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct progress_line *progress,
-                   struct why *why);
+enum err datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct progress_line *progress,
+                        struct why *why);
 
 #endif

@@ -49,7 +49,7 @@ static void show_excess(void *context, const struct record *r)
 }
 
 /* etcd holds an exclusive flock on the file that it writes. */
-static int check_unused(int fd, struct why *why)
+static enum err check_unused(int fd, struct why *why)
 {
     if (flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return why_set(why, ERR_LOCKED, "it is in use by a running etcd: stop etcd, or use etcdctl snapshot save");
@@ -66,7 +66,7 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
                                .on_over_limit = show_excess,
                                .context = f};
     struct why why = {};
-    int err = 0;
+    enum err err = 0;
 
     f->name = source->name;
     if (o.size != 0) {

@@ -29,11 +29,11 @@ raft_index new_cluster_first_index(raft_index last, raft_index above)
     return metadata_index_above(MAX(last, above), clock_wall_ms());
 }
 
-int new_cluster_write_log(const char *path, struct raft_pos base, struct why *why)
+enum err new_cluster_write_log(const char *path, struct raft_pos base, struct why *why)
 {
     const struct log_write w = {.hard = {.term = base.term}, .reset = true, .base = base, .first = 1, .last = 0};
     struct log_store *log = NULL;
-    int err = log_store_open(path, LOG_MAX_SIZE, &log, why);
+    enum err err = log_store_open(path, LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
         return err;

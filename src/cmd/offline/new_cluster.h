@@ -15,6 +15,6 @@ bool new_cluster_parse_above(const char *text, raft_index *above);
  * the last index of the old data. The result depends on the machine's clock. */
 raft_index new_cluster_first_index(raft_index last, raft_index above);
 /* Creates an empty log for a store whose last applied entry is `base`. */
-int new_cluster_write_log(const char *path, struct raft_pos base, struct why *why);
+enum err new_cluster_write_log(const char *path, struct raft_pos base, struct why *why);
 
 #endif

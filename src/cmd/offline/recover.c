@@ -66,20 +66,20 @@ struct recovery {
 
 /* ---- reading ---- */
 
-static int open_log(struct recovery *r, struct why *why)
+static enum err open_log(struct recovery *r, struct why *why)
 {
     const char *path = datadir_path(r->datadir, DATADIR_LOG);
-    const int err = log_store_open(path, LOG_MAX_SIZE, &r->log, why);
+    const enum err err = log_store_open(path, LOG_MAX_SIZE, &r->log, why);
 
     r->has_corrupt_log = err == ERR_CORRUPT;
     return r->has_corrupt_log ? log_store_open_read_only(path, LOG_MAX_SIZE, &r->log, why) : err;
 }
 
-static int open_store(struct recovery *r, struct why *why)
+static enum err open_store(struct recovery *r, struct why *why)
 {
     const char *path = datadir_path(r->datadir, DATADIR_KV);
     uint64_t page = 0;
-    int err = r->before != 0 ? kv_store_take_back(path, why) : 0;
+    enum err err = r->before != 0 ? kv_store_take_back(path, why) : 0;
 
     if (err == 0)
         err = kv_store_open(path, KV_NO_QUOTA, OFFLINE_READERS, &r->kv, why);
@@ -133,7 +133,7 @@ static void silence_stderr(void)
 
 /* Whether the store has applied an entry that a rebuild from the log would omit. A child process
  * reads the store, because LMDB may crash on it, and the log is then the only source. */
-static int is_store_ahead(struct recovery *r, bool *out, struct why *why)
+static enum err is_store_ahead(struct recovery *r, bool *out, struct why *why)
 {
     enum { EXIT_AHEAD = 3 }; /* the guard exits with 1 */
     const pid_t pid = fork();
@@ -155,11 +155,11 @@ static int is_store_ahead(struct recovery *r, bool *out, struct why *why)
     return 0;
 }
 
-static int open_corrupt_store(struct recovery *r, struct why *why)
+static enum err open_corrupt_store(struct recovery *r, struct why *why)
 {
     struct why cause = {};
     bool needs_store = !log_has_everything(r);
-    int err = needs_store ? 0 : is_store_ahead(r, &needs_store, why);
+    enum err err = needs_store ? 0 : is_store_ahead(r, &needs_store, why);
 
     if (err != 0 || !needs_store)
         return err;
@@ -169,7 +169,7 @@ static int open_corrupt_store(struct recovery *r, struct why *why)
     return why_set(why, err, "%s", cause.text);
 }
 
-static int read_members(struct recovery *r, struct why *why)
+static enum err read_members(struct recovery *r, struct why *why)
 {
     const struct log_state *s = &r->state;
 
@@ -180,9 +180,9 @@ static int read_members(struct recovery *r, struct why *why)
     return 0;
 }
 
-static int open_all(const char *path, struct recovery *r, struct why *why)
+static enum err open_all(const char *path, struct recovery *r, struct why *why)
 {
-    int err;
+    enum err err;
 
     /* Unlike a start, this does not create a missing directory. */
     if (access(path_add(path, "/raftd").text, F_OK) != 0)
@@ -292,14 +292,14 @@ static void print_next_step(struct recovery *r, const char *datadir)
 /* ---- a new cluster ---- */
 
 /* Applies the entries of the log that the store lacks. */
-static int apply_log(struct recovery *r, struct why *why)
+static enum err apply_log(struct recovery *r, struct why *why)
 {
     const struct log_apply order = {.log = r->log,
                                     .kv = r->kv,
                                     .last = r->before != 0 ? r->before - 1 : r->state.last,
                                     .report = r->corrupt != NULL ? salvage_record_entry : NULL,
                                     .context = &r->report};
-    const int err = r->position.quarantined ? kv_store_end_quarantine(r->kv) : 0;
+    const enum err err = r->position.quarantined ? kv_store_end_quarantine(r->kv) : 0;
 
     if (err != 0)
         return why_set(why, err, "the quarantine of the store cannot be lifted: %s", err_text(err));
@@ -307,9 +307,9 @@ static int apply_log(struct recovery *r, struct why *why)
 }
 
 /* Exchanges two directories atomically, so the command can be repeated after a crash. */
-static int exchange(const char *fresh, const char *path, struct why *why)
+static enum err exchange(const char *fresh, const char *path, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (renameat2(AT_FDCWD, fresh, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
         return why_set(why, ERR_IO,
@@ -321,9 +321,9 @@ static int exchange(const char *fresh, const char *path, struct why *why)
     return file_explain(why, err, "replace", path);
 }
 
-static int build_new_store(struct recovery *r, const char *fresh, const char *directory, struct why *why)
+static enum err build_new_store(struct recovery *r, const char *fresh, const char *directory, struct why *why)
 {
-    int err = kv_store_open(fresh, KV_NO_QUOTA, OFFLINE_READERS, &r->kv, why);
+    enum err err = kv_store_open(fresh, KV_NO_QUOTA, OFFLINE_READERS, &r->kv, why);
 
     if (err == 0 && r->corrupt != NULL)
         err = salvage_copy(&r->report, r->corrupt, r->kv, why);
@@ -341,11 +341,11 @@ static int build_new_store(struct recovery *r, const char *fresh, const char *di
 /* Builds the new store in `directory`, and exchanges it with the corrupt store. It stays
  * quarantined until the new cluster is complete: under the old revisions, clients would not notice
  * that keys are gone. */
-static int salvage_store(struct recovery *r, const char *directory, struct why *why)
+static enum err salvage_store(struct recovery *r, const char *directory, struct why *why)
 {
     const char *path = datadir_path(r->datadir, DATADIR_KV);
     const struct path fresh = path_add(directory, "/kv");
-    int err = build_new_store(r, fresh.text, directory, why);
+    enum err err = build_new_store(r, fresh.text, directory, why);
 
     if (err == 0)
         err = kv_store_take_back(path, why);
@@ -359,12 +359,12 @@ static int salvage_store(struct recovery *r, const char *directory, struct why *
 }
 
 /* Replaces the corrupt log, whose entries have been applied, with an empty log. */
-static int replace_log(struct recovery *r, const char *scratch_dir, struct why *why)
+static enum err replace_log(struct recovery *r, const char *scratch_dir, struct why *why)
 {
     const char *path = datadir_path(r->datadir, DATADIR_LOG);
     const struct path fresh = path_add(scratch_dir, "/new-log");
     raft_index synced = 0;
-    int err = kv_store_sync(r->kv, &synced);
+    enum err err = kv_store_sync(r->kv, &synced);
 
     if (err != 0)
         return why_set(why, err, "the store cannot be flushed: %s", err_text(err));
@@ -402,11 +402,11 @@ static void keep_only_self(struct recovery *r, const struct identity *identity)
 
 /* Moves the store to entry `index`, which is r->members, and then the log, as for a
  * snapshot: a start finishes what a crash interrupts between the two. The term is saved before. */
-static int bump(struct recovery *r, raft_index index, raft_term term, struct why *why)
+static enum err bump(struct recovery *r, raft_index index, raft_term term, struct why *why)
 {
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
-    int err = 0;
+    enum err err = 0;
 
     p->applied = w.base;
     p->config_index = index;
@@ -430,7 +430,7 @@ static int bump(struct recovery *r, raft_index index, raft_term term, struct why
     return 0;
 }
 
-static int check_before(const struct recovery *r, struct why *why)
+static enum err check_before(const struct recovery *r, struct why *why)
 {
     const raft_index first = r->position.applied.index + 1, last = r->state.last;
 
@@ -446,10 +446,10 @@ static int check_before(const struct recovery *r, struct why *why)
 
 /* The last index that the log knows of: other members may have made a revision bump that is in
  * it. */
-static int read_last_index(const struct recovery *r, raft_index *out, struct why *why)
+static enum err read_last_index(const struct recovery *r, raft_index *out, struct why *why)
 {
     struct entry *e = NULL;
-    const int err = log_read_bump(r->log, r->position.applied.index, r->state.last, &e, why);
+    const enum err err = log_read_bump(r->log, r->position.applied.index, r->state.last, &e, why);
 
     *out = r->state.last;
     if (e == NULL)
@@ -486,7 +486,7 @@ static void print_new_cluster(const struct recovery *r)
 }
 
 /* Completes an interrupted snapshot installation or recovery, as a start does. */
-static int restart_log(struct recovery *r, struct why *why)
+static enum err restart_log(struct recovery *r, struct why *why)
 {
     const struct raft_pos base = r->position.applied;
 
@@ -496,18 +496,18 @@ static int restart_log(struct recovery *r, struct why *why)
                        ", because a snapshot installation or a recovery was interrupted: "
                        "start the server once, stop it, and try again",
                        base.index);
-    const int err = start_reset_log(r->log, r->kv, base, &r->state);
+    const enum err err = start_reset_log(r->log, r->kv, base, &r->state);
     return err == 0 ? 0 : why_set(why, err, "the log cannot be reset: %s", err_text(err));
 }
 
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
  * configuration: it reaches no other member, and the command can be repeated. In the other order it
  * would leave a second leader in the old cluster. */
-static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
+static enum err force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
     const char *copy = r->copy;
     raft_index last = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (r->has_corrupt_store)
         return why_set(why, ERR_CORRUPT,
@@ -565,11 +565,11 @@ static void close_all(struct recovery *r)
     datadir_close(r->datadir);
 }
 
-int recover_force_new_cluster(const char *datadir, struct why *why)
+enum err recover_force_new_cluster(const char *datadir, struct why *why)
 {
     struct recovery *r = xcalloc(1, sizeof *r);
     struct why cause = {};
-    int err = open_all(datadir, r, &cause);
+    enum err err = open_all(datadir, r, &cause);
 
     if (err == 0)
         err = force_new_cluster(r, 0, &cause);
@@ -579,16 +579,16 @@ int recover_force_new_cluster(const char *datadir, struct why *why)
                  datadir_identity(r->datadir)->cluster, datadir_identity(r->datadir)->joined, r->copy,
                  r->has_store_copy ? "yes" : "no");
     else
-        why_set(why, err, "--force-new-cluster failed: %s", cause.text);
+        why_printf(why, "--force-new-cluster failed: %s", cause.text);
     close_all(r);
     free(r);
     return err;
 }
 
 /* The salvage reader is the only way to open a store without writing to it. */
-static int read_without_changes(struct recovery *r, struct why *why)
+static enum err read_without_changes(struct recovery *r, struct why *why)
 {
-    int err = log_store_open_read_only(datadir_path(r->datadir, DATADIR_LOG), LOG_MAX_SIZE, &r->log, why);
+    enum err err = log_store_open_read_only(datadir_path(r->datadir, DATADIR_LOG), LOG_MAX_SIZE, &r->log, why);
 
     if (err == 0)
         err = log_store_state(r->log, &r->state);
@@ -647,7 +647,7 @@ int recover_main(int argc, char **argv)
     struct path datadir;
     struct why why = {};
     int status = subcommand_parse(&command, argc, argv, &operand);
-    int err = 0;
+    enum err err = 0;
 
     if (status != SUBCOMMAND_RUNS)
         return status;

@@ -2,11 +2,12 @@
 #ifndef CMD_OFFLINE_RECOVER_H
 #define CMD_OFFLINE_RECOVER_H
 
+#include "base/err.h"
 #include "store/datadir.h"
 
 /* Makes a stopped member the only member of a new cluster, like "raftd recover -force-new-cluster
  * DATADIR", but logs the result instead of printing it. The call can be repeated after a crash. */
-int recover_force_new_cluster(const char *datadir, struct why *why);
+enum err recover_force_new_cluster(const char *datadir, struct why *why);
 
 struct member_counts {
     unsigned current, removed;

@@ -27,10 +27,10 @@ static void on_abort(int)
 }
 
 /* The older file, which was full, comes first if it exists. */
-static int run_files(const char *path, struct why *why)
+static enum err run_files(const char *path, struct why *why)
 {
     const struct path older = path_add(path, RECORDING_OLDER);
-    int err = access(older.text, F_OK) == 0 ? replay_run_file(&replay, older.text, why) : 0;
+    enum err err = access(older.text, F_OK) == 0 ? replay_run_file(&replay, older.text, why) : 0;
 
     if (err == 0)
         err = replay_run_file(&replay, path, why);
@@ -68,7 +68,8 @@ int replay_main(int argc, char **argv)
     };
     const char *path = NULL;
     struct why why = {};
-    int err, status = subcommand_parse(&command, argc, argv, &path);
+    int status = subcommand_parse(&command, argc, argv, &path);
+    enum err err;
 
     if (status != SUBCOMMAND_RUNS)
         return status;

@@ -104,10 +104,10 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->identity.joined = r->position.applied.index;
 }
 
-static int write_store(struct restoration *r, struct why *why)
+static enum err write_store(struct restoration *r, struct why *why)
 {
     struct kv_store *kv = NULL;
-    int err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), KV_NO_QUOTA, OFFLINE_READERS, &kv, why);
+    enum err err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), KV_NO_QUOTA, OFFLINE_READERS, &kv, why);
 
     if (err != 0)
         return err;
@@ -118,9 +118,9 @@ static int write_store(struct restoration *r, struct why *why)
     return 0;
 }
 
-static int fill_datadir(struct restoration *r, struct why *why)
+static enum err fill_datadir(struct restoration *r, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     make_identity(r, r->backup->header.position);
     err = write_store(r, why);
@@ -131,7 +131,7 @@ static int fill_datadir(struct restoration *r, struct why *why)
     return err;
 }
 
-int restore_dump(struct reader *dump, struct datadir *datadir, const struct members *members, struct why *why)
+enum err restore_dump(struct reader *dump, struct datadir *datadir, const struct members *members, struct why *why)
 {
     /* etcd would enforce users with these files, but certificates only by its own flags. */
     const struct order order = {.members = members,
@@ -143,7 +143,7 @@ int restore_dump(struct reader *dump, struct datadir *datadir, const struct memb
 }
 
 /* These two read the header of the backup, and make DATADIR. */
-static int begin_with_backup(struct restoration *r, struct why *why)
+static enum err begin_with_backup(struct restoration *r, struct why *why)
 {
     struct raft_pos *last = &r->backup->header.position;
 
@@ -159,9 +159,9 @@ static int begin_with_backup(struct restoration *r, struct why *why)
 }
 
 /* DATADIR comes first, since the temporary files are there. */
-static int begin_with_etcd(struct restoration *r, FILE *file, const char *from, struct why *why)
+static enum err begin_with_etcd(struct restoration *r, FILE *file, const char *from, struct why *why)
 {
-    const int err = datadir_create(r->order->path, "raftd restore", &r->datadir, why);
+    const enum err err = datadir_create(r->order->path, "raftd restore", &r->datadir, why);
 
     if (err != 0)
         return err;
@@ -172,9 +172,9 @@ static int begin_with_etcd(struct restoration *r, FILE *file, const char *from, 
 }
 
 /* *why describes all errors but those of the backup. */
-static int restore(struct restoration *r, FILE *file, const char *from, struct why *why)
+static enum err restore(struct restoration *r, FILE *file, const char *from, struct why *why)
 {
-    const int err = reader_has_bbolt(r->backup) ? begin_with_etcd(r, file, from, why) : begin_with_backup(r, why);
+    const enum err err = reader_has_bbolt(r->backup) ? begin_with_etcd(r, file, from, why) : begin_with_backup(r, why);
 
     return err != 0 ? err : fill_datadir(r, why);
 }
@@ -258,7 +258,7 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
     struct reader *in = dump_stream_reader(file);
     struct restoration r = {.order = order, .backup = in};
     struct why why = {};
-    const int err = restore(&r, file, from, &why);
+    const enum err err = restore(&r, file, from, &why);
     const struct import_info *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
 
     progress_line_erase(&r.progress);

@@ -2,6 +2,7 @@
 #ifndef CMD_OFFLINE_RESTORE_H
 #define CMD_OFFLINE_RESTORE_H
 
+#include "base/err.h"
 #include "store/datadir.h"
 #include "wire/reader.h"
 
@@ -9,6 +10,6 @@
  * backup's header must already have been read from `dump`. The first of `members` is this member,
  * and any others must be unstarted learners. If reading the backup fails, the error is in `dump`.
  * *why describes all other errors. */
-int restore_dump(struct reader *dump, struct datadir *datadir, const struct members *members, struct why *why);
+enum err restore_dump(struct reader *dump, struct datadir *datadir, const struct members *members, struct why *why);
 
 #endif

@@ -102,10 +102,10 @@ static void note_loss(void *report, const struct kv_loss *loss)
     r->kinds |= KIND_BIT(loss->kind);
 }
 
-int salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_store *to, struct why *why)
+enum err salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_store *to, struct why *why)
 {
     struct kv_salvage_counts c;
-    const int err = kv_salvage_copy(from, to, note_loss, r, &c);
+    const enum err err = kv_salvage_copy(from, to, note_loss, r, &c);
 
     if (err != 0)
         return why_set(why, err, "the new store cannot be written: %s", err_text(err));
@@ -257,12 +257,12 @@ static void conclude(struct salvage_report *r, const struct metadata *metadata)
                                     "with a -users file that has one.\n");
 }
 
-int salvage_finish(struct salvage_report *r, struct kv_store *to, struct log_store *log, const char *directory,
-                   struct why *why)
+enum err salvage_finish(struct salvage_report *r, struct kv_store *to, struct log_store *log, const char *directory,
+                        struct why *why)
 {
     const struct path path = path_add(directory, "/report.txt");
     struct metadata metadata = kv_store_metadata(to);
-    int err = 0;
+    enum err err = 0;
 
     if (r->must_enable_auth)
         auth_metadata_enable(&metadata.auth);

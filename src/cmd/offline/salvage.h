@@ -5,6 +5,7 @@
 #define CMD_OFFLINE_SALVAGE_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "store/kv/kv_salvage.h"
 #include "store/log/log_store.h"
 
@@ -23,11 +24,11 @@ void salvage_report_init(struct salvage_report *r);
 void salvage_report_clear(struct salvage_report *r);
 
 /* Copies the store `from` into the new store `to`, and records what is lost. */
-int salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_store *to, struct why *why);
+enum err salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_store *to, struct why *why);
 /* Records an entry's result. Call it in order for each entry that is applied to the new store. */
 void salvage_record_entry(void *report, const struct entry *e, const struct command_result *result);
 /* Completes the new store. Prints the report, and saves it durably in `directory`. */
-int salvage_finish(struct salvage_report *r, struct kv_store *to, struct log_store *log, const char *directory,
-                   struct why *why);
+enum err salvage_finish(struct salvage_report *r, struct kv_store *to, struct log_store *log, const char *directory,
+                        struct why *why);
 
 #endif

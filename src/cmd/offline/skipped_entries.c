@@ -146,12 +146,12 @@ static void save_command(struct saving *s, const struct command *c)
 }
 
 /* Replaces s->lines by those of the entry s->index. */
-static int read_entry(struct saving *s, struct log_store *log)
+static enum err read_entry(struct saving *s, struct log_store *log)
 {
     struct entry *e = NULL;
     struct command c;
     unsigned count = 0;
-    const int err = log_store_read(log, s->index, s->index, 1, 1, &e, &count);
+    const enum err err = log_store_read(log, s->index, s->index, 1, 1, &e, &count);
 
     if (err != 0)
         return err;
@@ -167,11 +167,11 @@ static int read_entry(struct saving *s, struct log_store *log)
 }
 
 /* Writes the entries from s->index to `last`. */
-static int save_file(struct saving *s, struct log_store *log, raft_index last, const char *path, struct why *why)
+static enum err save_file(struct saving *s, struct log_store *log, raft_index last, const char *path, struct why *why)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     uint64_t size = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0)
         return file_failed(why, "make", path);
@@ -191,13 +191,13 @@ static int save_file(struct saving *s, struct log_store *log, raft_index last, c
     return err == 0 ? 0 : why_set(why, err, "the entries cannot be saved in %s: %s", path, err_text(err));
 }
 
-int skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
-                         struct why *why)
+enum err skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
+                              struct why *why)
 {
     const struct path failed_path = path_add(directory, "/failed.jsonl");
     const struct path later_path = path_add(directory, "/later.jsonl");
     struct saving of_failed = {.index = failed}, later = {.index = failed + 1};
-    int err = save_file(&of_failed, log, failed, failed_path.text, why);
+    enum err err = save_file(&of_failed, log, failed, failed_path.text, why);
 
     if (err == 0)
         err = save_file(&later, log, last, later_path.text, why);
@@ -211,12 +211,12 @@ int skipped_entries_save(struct log_store *log, raft_index failed, raft_index la
     return 0;
 }
 
-int skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
-                                   const char *directory, struct why *why)
+enum err skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
+                                        const char *directory, struct why *why)
 {
     const struct path path = path_add(directory, "/uncertain.jsonl");
     struct saving s = {.only = indexes};
-    const int err = save_file(&s, log, indexes[count - 1], path.text, why);
+    const enum err err = save_file(&s, log, indexes[count - 1], path.text, why);
 
     if (err == 0)
         printf("If their conditions hold, the uncertain entries set %" PRIu64

@@ -11,11 +11,11 @@
  * outcome of a conditional write is unknown. Such a write is saved as if its condition held. Prints
  * a line for each effect that the files cannot represent, and the command that imports the
  * files. */
-int skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
-                         struct why *why);
+enum err skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
+                              struct why *why);
 /* Like skipped_entries_save, but writes the entries in `indexes` to DIRECTORY/uncertain.jsonl. The
  * list must be non-empty and ascending. */
-int skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
-                                   const char *directory, struct why *why);
+enum err skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
+                                        const char *directory, struct why *why);
 
 #endif

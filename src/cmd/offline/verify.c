@@ -250,7 +250,7 @@ static bool verify_datadir(const char *path)
     struct datadir *d = NULL;
     struct why why = {};
     bool sound = false;
-    int err;
+    enum err err;
 
     if (f == MAP_FAILED) {
         fprintf(stderr, "raftd: out of memory\n");

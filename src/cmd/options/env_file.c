@@ -29,7 +29,7 @@ static bool ends_line(char c)
 
 /* Before version 254 systemd continues a comment that ends with a backslash, and later it does not.
  * That makes no difference if another comment or an empty line follows. */
-static int take_comment(const char **at, struct why *why)
+static enum err take_comment(const char **at, struct why *why)
 {
     const char *end = *at + strcspn(*at, LINE_ENDS);
 
@@ -42,7 +42,7 @@ static int take_comment(const char **at, struct why *why)
     return why_set(why, ERR_INVALID, "the comment ends with a backslash, which hides the next line from systemd");
 }
 
-static int take_name(const char **at, char name[ENV_FILE_NAME_MAX + 1], struct why *why)
+static enum err take_name(const char **at, char name[ENV_FILE_NAME_MAX + 1], struct why *why)
 {
     const struct view word = view_of(*at, strspn(*at, NAME_BYTES));
     const char *next = *at + word.size + strspn(*at + word.size, BLANKS);
@@ -58,7 +58,7 @@ static int take_name(const char **at, char name[ENV_FILE_NAME_MAX + 1], struct w
 }
 
 /* A backslash is special only between double quotes, and there as in sh. */
-static int take_quoted(const char **at, struct bytes *value, struct why *why)
+static enum err take_quoted(const char **at, struct bytes *value, struct why *why)
 {
     const char quote = **at;
     const char *c = *at + 1;
@@ -101,7 +101,7 @@ static void take_unquoted(const char **at, struct bytes *value)
 }
 
 /* Quotes count only before the first character that has none. */
-static int take_value(const char **at, struct bytes *value, struct why *why)
+static enum err take_value(const char **at, struct bytes *value, struct why *why)
 {
     *at += strspn(*at, BLANKS);
     while (is_one_of(**at, "\"'")) {
@@ -116,11 +116,11 @@ static int take_value(const char **at, struct bytes *value, struct why *why)
     return 0;
 }
 
-static int take_line(const char **at, struct why *why)
+static enum err take_line(const char **at, struct why *why)
 {
     char name[ENV_FILE_NAME_MAX + 1] = "";
     struct bytes value;
-    int err = 0;
+    enum err err = 0;
 
     if (is_one_of(**at, "#;"))
         return take_comment(at, why);
@@ -148,7 +148,7 @@ static unsigned line_of(const char *text, const char *place)
 
 /* To systemd a byte-order mark is a part of the first name, so it skips that line. Only an empty
  * line can be spared, or a comment without "=", after which systemd would read a value. */
-static int take_mark(const char **at, struct why *why)
+static enum err take_mark(const char **at, struct why *why)
 {
     if (strncmp(*at, TEXT_BYTE_ORDER_MARK, strlen(TEXT_BYTE_ORDER_MARK)) != 0)
         return 0;
@@ -160,11 +160,11 @@ static int take_mark(const char **at, struct why *why)
     return why_set(why, ERR_INVALID, "systemd ignores a line after a byte-order mark: save the file without it");
 }
 
-static int take_lines(const char *path, const char *text, struct why *why)
+static enum err take_lines(const char *path, const char *text, struct why *why)
 {
     const char *at = text, *line = text;
     struct why fault = {};
-    int err = take_mark(&at, &fault);
+    enum err err = take_mark(&at, &fault);
 
     while (err == 0) {
         at += strspn(at, BLANKS LINE_ENDS);
@@ -177,7 +177,7 @@ static int take_lines(const char *path, const char *text, struct why *why)
 }
 
 /* `text` has room for ENV_FILE_MAX_BYTES and a NUL. */
-static int read_text(FILE *file, const char *path, char *text, struct why *why)
+static enum err read_text(FILE *file, const char *path, char *text, struct why *why)
 {
     const size_t size = fread(text, 1, ENV_FILE_MAX_BYTES, file);
 
@@ -192,10 +192,10 @@ static int read_text(FILE *file, const char *path, char *text, struct why *why)
     return 0;
 }
 
-static int load(FILE *file, const char *path, struct why *why)
+static enum err load(FILE *file, const char *path, struct why *why)
 {
     char *text = xmalloc(ENV_FILE_MAX_BYTES + 1);
-    int err = read_text(file, path, text, why);
+    enum err err = read_text(file, path, text, why);
 
     if (err == 0)
         err = take_lines(path, text, why);
@@ -203,14 +203,14 @@ static int load(FILE *file, const char *path, struct why *why)
     return err;
 }
 
-int env_file_load(const char *path, struct why *why)
+enum err env_file_load(const char *path, struct why *why)
 {
     if (strcmp(path, "-") == 0)
         return load(stdin, path, why);
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
-    int err = load(file, path, why);
+    enum err err = load(file, path, why);
     fclose(file);
     return err;
 }

@@ -11,6 +11,6 @@
 /* Sets the file's variables in the environment. Changing the environment is not thread-safe, so no
  * other thread may be running. The path "-" means standard input. On ERR_INVALID, *why gives the
  * file and the line, and the variables of earlier lines have been set. */
-int env_file_load(const char *path, struct why *why);
+enum err env_file_load(const char *path, struct why *why);
 
 #endif

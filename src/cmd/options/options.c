@@ -59,14 +59,14 @@ static const char *format_number(const struct number_kind *k, uint64_t number, c
 }
 
 /* 86400 alone is probably meant as seconds, so it must not pass for milliseconds. */
-static int parse_time_with_unit(const char *text, uint64_t max, uint64_t *out)
+static enum err parse_time_with_unit(const char *text, uint64_t max, uint64_t *out)
 {
     if (text[strspn(text, "0123456789. \t\r\n")] == '\0')
         return ERR_INVALID;
     return text_ms(text, max, out);
 }
 
-static int set_number(const struct option *o, uint64_t *out, const char *from, const char *value, struct why *why)
+static enum err set_number(const struct option *o, uint64_t *out, const char *from, const char *value, struct why *why)
 {
     static const struct number_kind kinds[] = {
         [KIND_NUMBER] = {text_u64, "", {{1, ""}}},
@@ -89,7 +89,7 @@ static int set_number(const struct option *o, uint64_t *out, const char *from, c
     return 0;
 }
 
-int options_parse_boolean(bool *out, const char *from, const char *value, struct why *why)
+enum err options_parse_boolean(bool *out, const char *from, const char *value, struct why *why)
 {
     static const struct {
         const char *no, *yes;
@@ -107,7 +107,7 @@ int options_parse_boolean(bool *out, const char *from, const char *value, struct
 }
 
 /* `from`: the option with its dash, or the environment variable, for error messages. */
-static int set(const struct option *o, struct options *out, const char *from, const char *value, struct why *why)
+static enum err set(const struct option *o, struct options *out, const char *from, const char *value, struct why *why)
 {
     void *field = (char *)out + o->offset;
 
@@ -121,7 +121,7 @@ static int set(const struct option *o, struct options *out, const char *from, co
     return 0;
 }
 
-int options_set(struct options *out, const char *name, const char *from, const char *value, struct why *why)
+enum err options_set(struct options *out, const char *name, const char *from, const char *value, struct why *why)
 {
     const struct option *o = find(out->profile, view_of_text(name));
 
@@ -242,7 +242,7 @@ static const char *advice_for_foreign(struct view name)
     return NULL;
 }
 
-static int read_option(const struct words *w, struct options *out, struct why *why)
+static enum err read_option(const struct words *w, struct options *out, struct why *why)
 {
     const char *advice = advice_for_foreign(w->name);
     char name[NAME_SIZE];
@@ -261,7 +261,7 @@ static int read_option(const struct words *w, struct options *out, struct why *w
     return why_set(why, ERR_INVALID, "unknown option %s; -help lists the options", w->word);
 }
 
-static int read_operand(const struct words *w, struct options *out, struct why *why)
+static enum err read_operand(const struct words *w, struct options *out, struct why *why)
 {
     if (out->profile != PROFILE_RAFTD)
         return why_set(why, ERR_INVALID, "unexpected argument \"%s\": only options are allowed", w->word);
@@ -271,9 +271,9 @@ static int read_operand(const struct words *w, struct options *out, struct why *
     return 0;
 }
 
-static int read_command_line(struct words line, struct options *out, struct why *why)
+static enum err read_command_line(struct words line, struct options *out, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && next_word(out->profile, &line)) {
         if (line.is_operand)
@@ -401,12 +401,12 @@ static void note_unknown_variables(struct options *out)
 }
 
 /* Sets the options that the command line has not set; `used` lists their variables. */
-static int read_environment(struct words line, struct options *out, struct why *used, struct why *why)
+static enum err read_environment(struct words line, struct options *out, struct why *used, struct why *why)
 {
     for (const struct option *o = option_first(out->profile); o != NULL; o = option_next(out->profile, o)) {
         char name[NAME_SIZE];
         const char *value;
-        int err;
+        enum err err;
 
         environment_name(o, name, sizeof name);
         value = value_of(name);
@@ -423,7 +423,7 @@ static int read_environment(struct words line, struct options *out, struct why *
     return 0;
 }
 
-int options_from_environment(struct options *out, struct why *why)
+enum err options_from_environment(struct options *out, struct why *why)
 {
     struct why used = {};
     char *no_words[] = {NULL};
@@ -468,11 +468,11 @@ static enum profile choose_profile(const char *program, struct words line)
     return PROFILE_RAFTD;
 }
 
-int options_parse(int argc, char **argv, struct options *out, struct why *why)
+enum err options_parse(int argc, char **argv, struct options *out, struct why *why)
 {
     struct why used = {}, wrong = {};
     const struct words line = {.next = argv + 1, .end = argv + argc};
-    int err;
+    enum err err;
 
     set_defaults(choose_profile(basename(argv[0]), line), out);
     err = read_command_line(line, out, why);
@@ -485,7 +485,6 @@ int options_parse(int argc, char **argv, struct options *out, struct why *why)
         return err;
     err = options_complete(out, &wrong);
     if (err != 0)
-        why_set(why, err, "%s%s%.120s", wrong.text, used.text[0] != '\0' ? "; set in the environment: " : "",
-                used.text);
+        why_printf(why, "%s%s%.120s", wrong.text, used.text[0] != '\0' ? "; set in the environment: " : "", used.text);
     return err;
 }

@@ -34,7 +34,7 @@ static const char *const host_options[PROFILES] = {
 };
 
 /* A member on another machine that is given a loopback address would connect to itself. */
-static int check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
+static enum err check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
 {
     const char *host = o->peer_address != NULL ? o->peer_address->host : o->host;
 
@@ -61,8 +61,8 @@ static bool parse_listed(const char *text, uint16_t default_port, struct address
 }
 
 /* Takes the next address off a list. A host without a port gets default_port. */
-static int take_address(const char **list, const char *option, uint16_t default_port, struct address *out,
-                        struct why *why)
+static enum err take_address(const char **list, const char *option, uint16_t default_port, struct address *out,
+                             struct why *why)
 {
     const char *at = *list + strspn(*list, BLANKS);
     const size_t length = strcspn(at, "," BLANKS);
@@ -92,8 +92,8 @@ static bool append(char list[OPTIONS_JOIN_MAX], const char *scheme, const char *
 
 /* Parses the addresses in `targets`, which `option` gave, and writes them to o->targets in their
  * normalised form. */
-static int take_targets(struct options *o, const char *option, const char *targets, uint16_t default_port,
-                        struct why *why)
+static enum err take_targets(struct options *o, const char *option, const char *targets, uint16_t default_port,
+                             struct why *why)
 {
     struct address a = {}, elsewhere = {.host = "localhost"};
     char one[ADDRESS_MAX];
@@ -129,7 +129,7 @@ static void fold_case(char *address)
 
 /* Parses and sorts the list of -cluster into o->list. The other members go into o->targets: this
  * server joins them or waits for them. "https://" at one member is for all. */
-static int take_list(struct options *o, struct why *why)
+static enum err take_list(struct options *o, struct why *why)
 {
     char all[RAFT_MEMBERS_MAX][ADDRESS_MAX], ours[ADDRESS_MAX];
     const char *scheme = "";
@@ -172,7 +172,7 @@ static int take_list(struct options *o, struct why *why)
     return 0;
 }
 
-static int check_rejoin(const struct options *o, struct why *why)
+static enum err check_rejoin(const struct options *o, struct why *why)
 {
     if (!o->rejoin)
         return 0;
@@ -188,7 +188,7 @@ static int check_rejoin(const struct options *o, struct why *why)
     return 0;
 }
 
-static int check_peer_tls(const struct options *o, struct why *why)
+static enum err check_peer_tls(const struct options *o, struct why *why)
 {
     const struct peer_tls_options *p = &o->peer_tls;
 
@@ -202,7 +202,7 @@ static int check_peer_tls(const struct options *o, struct why *why)
 }
 
 /* The options that say which clients are admitted. */
-static int check_admission(const struct options *o, struct why *why)
+static enum err check_admission(const struct options *o, struct why *why)
 {
     const char *option = advice(o->users != NULL ? "-users" : "-tls-client-ca");
 
@@ -225,7 +225,7 @@ static int check_admission(const struct options *o, struct why *why)
 }
 
 /* The address must be named, since that port keeps no client out. */
-static int take_metrics(struct options *o, struct why *why)
+static enum err take_metrics(struct options *o, struct why *why)
 {
     struct address *a = &o->metrics_address;
     const bool is_everywhere = strncmp(o->metrics, "*:", 2) == 0;
@@ -259,7 +259,7 @@ static const char *advice_for_origin(const char *origin)
 }
 
 /* Appends it to o->origins in the form that browsers send [RFC 6454 6.2]. */
-static int take_origin(struct options *o, struct view typed, struct why *why)
+static enum err take_origin(struct options *o, struct view typed, struct why *why)
 {
     char text[ADDRESS_MAX + sizeof "https:///"];
     struct in6_addr v6;
@@ -285,7 +285,7 @@ static int take_origin(struct options *o, struct view typed, struct why *why)
     return 0;
 }
 
-static int take_origins(struct options *o, struct why *why)
+static enum err take_origins(struct options *o, struct why *why)
 {
     struct view rest = text_trim(view_of_text(o->cors), "," BLANKS);
 
@@ -297,7 +297,7 @@ static int take_origins(struct options *o, struct why *why)
     return 0;
 }
 
-static int take_audit(struct options *o, struct why *why)
+static enum err take_audit(struct options *o, struct why *why)
 {
     if (o->audit_reads == NULL)
         return 0;
@@ -309,7 +309,7 @@ static int take_audit(struct options *o, struct why *why)
 }
 
 /* An operator who gives one of the others believes that there are backups. */
-static int take_backups(struct options *o, struct why *why)
+static enum err take_backups(struct options *o, struct why *why)
 {
     const bool has_retention =
         o->backup_keep != 0 || o->backup_keep_daily != OPTION_UNSET || o->backup_keep_weekly != OPTION_UNSET;
@@ -331,7 +331,7 @@ static int take_backups(struct options *o, struct why *why)
 }
 
 /* Checks that apply to all profiles. */
-static int check_combinations(const struct options *o, struct why *why)
+static enum err check_combinations(const struct options *o, struct why *why)
 {
     struct address a;
 
@@ -367,7 +367,7 @@ static int check_combinations(const struct options *o, struct why *why)
     return 0;
 }
 
-static int complete_raftd(struct options *o, struct why *why)
+static enum err complete_raftd(struct options *o, struct why *why)
 {
     if (o->datadir == NULL || o->datadir[0] == '\0')
         return why_set(why, ERR_INVALID,
@@ -396,7 +396,7 @@ static int complete_raftd(struct options *o, struct why *why)
 
 /* Parses the URLs of --cluster into o->list. This member's URL sets its host and peer port; the
  * others are the members to join. */
-static int complete_raftexample(struct options *o, struct why *why)
+static enum err complete_raftexample(struct options *o, struct why *why)
 {
     char others[OPTIONS_JOIN_MAX] = "", one[ADDRESS_MAX];
     struct address a = {};
@@ -438,7 +438,7 @@ static bool is_everywhere(const char *text, const struct address *a)
     return text[0] == ':' || strcmp(a->host, "0.0.0.0") == 0;
 }
 
-static int complete_shaj13(struct options *o, struct why *why)
+static enum err complete_shaj13(struct options *o, struct why *why)
 {
     struct address api, raft;
 
@@ -457,7 +457,7 @@ static int complete_shaj13(struct options *o, struct why *why)
     return 0;
 }
 
-static int complete_balsa(struct options *o, struct why *why)
+static enum err complete_balsa(struct options *o, struct why *why)
 {
     if (o->peer_port == 0 || o->name == NULL || o->datadir == NULL)
         return why_set(why, ERR_INVALID,
@@ -495,7 +495,7 @@ static enum log_level level_of(const struct options *o)
     return LOG_LEVEL_INFO;
 }
 
-static int take_snapshot_format(struct options *o, struct why *why)
+static enum err take_snapshot_format(struct options *o, struct why *why)
 {
     o->etcd.sends_etcd_snapshots = strcmp(o->snapshot_format, "etcd") == 0;
     if (!o->etcd.sends_etcd_snapshots && strcmp(o->snapshot_format, "raftd") != 0)
@@ -503,7 +503,7 @@ static int take_snapshot_format(struct options *o, struct why *why)
     return 0;
 }
 
-static int take_bootstrap(struct options *o, struct why *why)
+static enum err take_bootstrap(struct options *o, struct why *why)
 {
     o->etcd.forms_with_majority = strcmp(o->bootstrap, "majority") == 0;
     if (!o->etcd.forms_with_majority && strcmp(o->bootstrap, "all") != 0)
@@ -511,15 +511,15 @@ static int take_bootstrap(struct options *o, struct why *why)
     return 0;
 }
 
-int options_complete(struct options *o, struct why *why)
+enum err options_complete(struct options *o, struct why *why)
 {
-    static int (*const complete[PROFILES])(struct options *o, struct why *why) = {
+    static enum err (*const complete[PROFILES])(struct options *o, struct why *why) = {
         [PROFILE_RAFTD] = complete_raftd,
         [PROFILE_RAFTEXAMPLE] = complete_raftexample,
         [PROFILE_SHAJ13] = complete_shaj13,
         [PROFILE_BALSA] = complete_balsa,
     };
-    int err;
+    enum err err;
 
     /* A follower must miss at least two heartbeats before it starts an election. */
     if (o->heartbeat_ms == 0)

@@ -20,7 +20,7 @@ static bool has_suspicious_character(struct view text)
     return false;
 }
 
-static int parse_prefix(struct view text, struct quota *out, struct why *why)
+static enum err parse_prefix(struct view text, struct quota *out, struct why *why)
 {
     if (text.size == 0)
         return why_set(why, ERR_INVALID, "-max-prefix-size needs a prefix before \"=\": -max-db-size limits all keys");
@@ -30,7 +30,7 @@ static int parse_prefix(struct view text, struct quota *out, struct why *why)
                        "quotation marks and *;|$ if the keys contain them",
                        (int)text.size, (const char *)text.data);
 
-    const int err = text_percent_decode(text, out->prefix, sizeof out->prefix, &out->prefix_size);
+    const enum err err = text_percent_decode(text, out->prefix, sizeof out->prefix, &out->prefix_size);
     if (err == ERR_TOO_LONG)
         return why_set(why, ERR_INVALID, "-max-prefix-size takes prefixes of up to %u bytes", QUOTA_PREFIX_MAX);
     if (err != 0)
@@ -51,7 +51,7 @@ static bool parse_size(struct view text, uint64_t *out)
     return *out > 0;
 }
 
-static int parse_item(struct view item, struct quota *out, struct why *why)
+static enum err parse_item(struct view item, struct quota *out, struct why *why)
 {
     struct view size = item;
     const struct view prefix = text_cut(&size, '=');
@@ -69,7 +69,7 @@ static int compare_prefixes(const void *a, const void *b)
     return view_compare(quota_prefix(a), quota_prefix(b));
 }
 
-int options_parse_quotas(const char *text, struct quota_list *out, struct why *why)
+enum err options_parse_quotas(const char *text, struct quota_list *out, struct why *why)
 {
     struct view rest = view_of_text(text);
     struct quota_list list = {};

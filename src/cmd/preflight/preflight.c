@@ -124,7 +124,7 @@ static bool is_live_database(const struct preflight *p, const struct stat *snaps
     return db.st_dev == snapshot->st_dev && db.st_ino == snapshot->st_ino;
 }
 
-static int open_snapshot(struct preflight *p, int fd, struct why *why)
+static enum err open_snapshot(struct preflight *p, int fd, struct why *why)
 {
     struct stat status;
 
@@ -162,10 +162,10 @@ static void check_all(struct preflight *p, char *const *words)
     struct why why = {};
 
     p->etcd->flags.errors = &refusals;
-    const int err = as_etcd_parse(p->etcd, words, &p->options, &why);
+    const enum err err = as_etcd_parse(p->etcd, words, &p->options, &why);
     p->etcd->flags.errors = NULL;
     if (err == 0 && (p->options.help || p->options.version))
-        why_set(&why, 0, "--help and --version do not start a member");
+        why_printf(&why, "--help and --version do not start a member");
     if (err != 0 || p->options.help || p->options.version) {
         report_refusal(p, why.text);
         rehearsal_report(&p->rehearsal, FINDING_NOTE, "nothing else can be checked until this is corrected");

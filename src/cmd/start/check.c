@@ -236,7 +236,7 @@ static bool audit_log_is_within(const char *path, const char *datadir)
     return is_within;
 }
 
-int start_check_outside_datadir(const struct options *o, const char *datadir, struct why *why)
+enum err start_check_outside_datadir(const struct options *o, const char *datadir, struct why *why)
 {
     if (o->audit_log != NULL && audit_log_is_within(o->audit_log, datadir))
         return why_set(
@@ -321,7 +321,7 @@ static void check_port(const char *bind, uint64_t port, struct verify *v)
 }
 
 /* Checks the files that the plan uses. Returns ERR_LOCKED if a server is running on them. */
-static int check_datadir(const struct member_dir *m, struct start_plan plan, struct verify *v)
+static enum err check_datadir(const struct member_dir *m, struct start_plan plan, struct verify *v)
 {
     const char *path = m->source.text[0] != '\0' ? m->source.text : m->datadir.text;
     struct datadir *d = NULL;
@@ -335,7 +335,7 @@ static int check_datadir(const struct member_dir *m, struct start_plan plan, str
         if (!plan.brings_back)
             return 0;
     }
-    const int err = datadir_open_read_only(path, &d, &why);
+    const enum err err = datadir_open_read_only(path, &d, &why);
 
     if (err == 0)
         check_permissions(path, v);
@@ -402,7 +402,7 @@ int start_check(const struct start_survey *s, const struct options *o)
     const struct start_plan plan = start_survey_plan(s, o);
     struct verify v = {.on_error = print_error};
     struct why action;
-    int err = start_survey_explain(s, o, plan, &action);
+    enum err err = start_survey_explain(s, o, plan, &action);
 
     start_check_files(o, &v);
     if (err != 0)

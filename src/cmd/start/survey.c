@@ -64,7 +64,7 @@ static void read_source(struct start_survey *s, const struct options *o)
 {
     const char *source = s->dir.source.text;
     struct datadir *d = NULL;
-    const int err = datadir_open_read_only(source, &d, NULL);
+    const enum err err = datadir_open_read_only(source, &d, NULL);
 
     s->member.was_forced = dir_contains(source, MEMBER_DIR_FORCED);
     if (o->etcd_dir != NULL)
@@ -161,7 +161,7 @@ const char *start_survey_describe_substitute(const struct start_survey *s)
     return "an empty store, without users or authentication";
 }
 
-static int refuse_removed(const struct options *o, const struct identity *i, struct why *why)
+static enum err refuse_removed(const struct options *o, const struct identity *i, struct why *why)
 {
     if (o->etcd.names_etcd_flags)
         return why_set(why, ERR_INVALID,
@@ -179,7 +179,8 @@ static int refuse_removed(const struct options *o, const struct identity *i, str
                    o->datadir, i->name);
 }
 
-int start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p, struct why *text)
+enum err start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p,
+                              struct why *text)
 {
     const struct identity *i = &s->identity;
 

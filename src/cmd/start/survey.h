@@ -2,6 +2,7 @@
 #ifndef CMD_START_SURVEY_H
 #define CMD_START_SURVEY_H
 
+#include "base/err.h"
 #include "base/options.h"
 #include "cmd/as_etcd/member_dir.h"
 
@@ -27,6 +28,7 @@ struct start_plan start_survey_replan(struct start_survey *s, const struct datad
 /* Describes the data with which a member begins after its raftd-data was missing. */
 const char *start_survey_describe_substitute(const struct start_survey *s);
 /* Describes the plan's action in *text. Returns an error if it is a refusal. */
-int start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p, struct why *text);
+enum err start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p,
+                              struct why *text);
 
 #endif

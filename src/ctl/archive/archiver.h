@@ -160,6 +160,6 @@ struct archive_metrics {
     /* The revision at which a proof has found a difference or a corrupt file, or 0. */
     uint64_t disproved_revision;
 };
-int archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why);
+enum err archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why);
 
 #endif

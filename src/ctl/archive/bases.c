@@ -47,13 +47,13 @@ static void fail(const char *cause)
     fail_with(EXIT_NOT_APPLIED, cause);
 }
 
-static void fail_unless_written(const struct download *d, int err)
+static void fail_unless_written(const struct download *d, enum err err)
 {
     struct why why;
 
     if (err == 0)
         return;
-    why_set(&why, 0, "%s: %s", d->directory, err_text(err));
+    why_printf(&why, "%s: %s", d->directory, err_text(err));
     fail_with(err == ERR_NO_SPACE ? EXIT_LACKS_SPACE : EXIT_NOT_APPLIED, why.text);
 }
 

@@ -355,7 +355,7 @@ static void report_failure(struct change_stream *s)
 {
     struct why message;
 
-    why_set(&message, 0, "cannot watch, and will keep trying: %s", s->report->response.why.text);
+    why_printf(&message, "cannot watch, and will keep trying: %s", s->report->response.why.text);
     archiver_report(&s->problem, message.text);
     s->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
 }
@@ -366,7 +366,7 @@ static void note_refusal(struct change_stream *s)
     struct http_response *response = &s->report->response;
 
     if (response->status == HTTP_BAD_REQUEST)
-        why_set(&response->why, 0, "an archive requires raftd 0.8.0 or later on the members");
+        why_printf(&response->why, "an archive requires raftd 0.8.0 or later on the members");
     if (s->has_watched) {
         report_failure(s);
         return;
@@ -462,7 +462,7 @@ static void recover_from_write_error(struct change_stream *s)
 
     if (s->writer.err == ERR_FORMAT)
         errx(EXIT_REFUSED, "%s", s->writer.why.text);
-    why_set(&message, 0, "%s; retrying", s->writer.why.text);
+    why_printf(&message, "%s; retrying", s->writer.why.text);
     archiver_report(&s->write_problem, message.text);
     end_watch(s);
     change_writer_abandon(&s->writer);

@@ -32,7 +32,7 @@ static struct path path_of(const struct change_writer *w)
 
 /* `err` is the result of an operation that has just set errno. The message names the directory,
  * so that it stays the same while the cause does. */
-static void note_result(struct change_writer *w, int err, const char *what)
+static void note_result(struct change_writer *w, enum err err, const char *what)
 {
     if (err != 0)
         w->err = file_explain(&w->why, err, what, w->catalogue->directory);

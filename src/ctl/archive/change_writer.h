@@ -17,7 +17,7 @@
 struct change_writer {
     struct catalogue *catalogue; /* has the directory, and gets each closed file */
     uint64_t wall_ms;            /* this machine's clock, which the caller sets; or 0 */
-    int err;
+    enum err err;
     struct why why;
 
     int fd; /* -1: no file is open */

@@ -55,10 +55,10 @@ static void append_gauges(struct bytes *out, const char *directory, const struct
 }
 
 /* Unlike the archive's other files, this one has no secrets, and another user must read it. */
-static int write_readable(const char *path, struct view text)
+static enum err write_readable(const char *path, struct view text)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    int err = file_result(fd);
+    enum err err = file_result(fd);
 
     if (err != 0)
         return err;
@@ -68,14 +68,14 @@ static int write_readable(const char *path, struct view text)
     return err;
 }
 
-int archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why)
+enum err archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why)
 {
     const struct path path = path_add(directory, "/archive.prom");
     const struct path draft = path_add(path.text, ".new");
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
     append_gauges(&text, directory, m);
-    int err = write_readable(draft.text, bytes_view(&text));
+    enum err err = write_readable(draft.text, bytes_view(&text));
     if (err == 0)
         err = file_result(rename(draft.text, path.text));
     err = file_explain(why, err, "write", path.text);

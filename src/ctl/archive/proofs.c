@@ -55,7 +55,7 @@ static bool has_series_ended(const struct catalogue *c, const struct archive_nam
 static void describe_disproof(const struct proofs *p, const struct archive_name *file, const char *cause)
 {
     p->report->file = *file;
-    why_set(&p->report->cause, 0, "%s", cause);
+    why_printf(&p->report->cause, "%s", cause);
 }
 
 /* Under another name, a corrupt file is neither uploaded nor counted for a period. The archiver
@@ -316,7 +316,7 @@ static void note_failure(struct proofs *p, const char *cause)
 {
     struct why message;
 
-    why_set(&message, 0, "cannot prove the base of revision %" PRIu64 ", and will try again: %s", p->base.first, cause);
+    why_printf(&message, "cannot prove the base of revision %" PRIu64 ", and will try again: %s", p->base.first, cause);
     archiver_report(&p->problem, message.text);
     backoff_extend(&p->retry, PROOF_RETRY_MAX_MS);
 }
@@ -441,7 +441,7 @@ static bool yield_if_space_is_low(struct proofs *p)
         return false;
     job_stop_child(p->child);
     p->child = 0;
-    why_set(&cause, 0, "%s has too little space for temporary files; free some, or set TMPDIR", temporary);
+    why_printf(&cause, "%s has too little space for temporary files; free some, or set TMPDIR", temporary);
     note_failure(p, cause.text);
     return true;
 }

@@ -12,7 +12,7 @@ void archiver_report(struct why *last, const char *message)
     if (strcmp(last->text, message) == 0)
         return;
     warnx("%s", message);
-    why_set(last, 0, "%s", message);
+    why_printf(last, "%s", message);
 }
 
 void backoff_extend(struct backoff *b, uint64_t max_ms)

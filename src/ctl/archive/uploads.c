@@ -131,8 +131,8 @@ static void note_failure(struct uploads *u, struct upload *file, const struct wh
 {
     struct why message;
 
-    why_set(&message, 0, "cannot upload %s, and will try again: %s", archive_name_format(&file->name).text,
-            cause->text);
+    why_printf(&message, "cannot upload %s, and will try again: %s", archive_name_format(&file->name).text,
+               cause->text);
     archiver_report(&u->lanes[file->name.kind].problem, message.text);
     upload_queue_failed(&u->queue, file);
 }
@@ -144,7 +144,7 @@ static void collect(struct uploads *u, struct upload_lane *lane)
     if (lane->command.pid == 0)
         return;
 
-    const int err = backup_command_poll(&lane->command, &why);
+    const enum err err = backup_command_poll(&lane->command, &why);
     if (err == ERR_AGAIN)
         return;
 
@@ -192,7 +192,7 @@ static void start(struct uploads *u, struct upload *file)
     struct why why;
 
     if (lstat(path.text, &status) != 0 && errno == ENOENT) {
-        why_set(&why, 0, "%s was removed before it was uploaded", path.text);
+        why_printf(&why, "%s was removed before it was uploaded", path.text);
         archiver_report(&lane->problem, why.text);
         u->has_missed_file = true;
         return;

@@ -31,7 +31,7 @@ static int compare_entries(const void *first, const void *second)
     return archive_name_compare(&a->name, &b->name);
 }
 
-static int read_names(struct catalogue *c, DIR *directory)
+static enum err read_names(struct catalogue *c, DIR *directory)
 {
     for (;;) {
         struct archive_name name;
@@ -45,7 +45,7 @@ static int read_names(struct catalogue *c, DIR *directory)
     }
 }
 
-int catalogue_read(struct catalogue *c, struct why *why)
+enum err catalogue_read(struct catalogue *c, struct why *why)
 {
     struct catalogue fresh = {.directory = c->directory};
     DIR *directory = opendir(c->directory);
@@ -53,7 +53,7 @@ int catalogue_read(struct catalogue *c, struct why *why)
     if (directory == NULL)
         return file_failed(why, "open", c->directory);
 
-    const int err = file_explain(why, read_names(&fresh, directory), "read", c->directory);
+    const enum err err = file_explain(why, read_names(&fresh, directory), "read", c->directory);
     closedir(directory);
     if (err != 0) {
         catalogue_clear(&fresh);

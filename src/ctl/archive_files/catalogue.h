@@ -31,7 +31,7 @@ struct catalogue {
 };
 
 /* Replaces the entries by those of c->directory. Files with other names are ignored. */
-int catalogue_read(struct catalogue *c, struct why *why);
+enum err catalogue_read(struct catalogue *c, struct why *why);
 void catalogue_add(struct catalogue *c, const struct archive_name *name);
 /* Returns the entry of this name, or NULL. It is fast for the newest files. */
 struct catalogue_entry *catalogue_find(struct catalogue *c, const struct archive_name *name);

@@ -252,8 +252,8 @@ static struct view operand_name(const struct subcommand *s, int n)
     return view_of_text("argument");
 }
 
-static int check_form(const struct subcommand *s, const struct user_input *typed, const struct arguments *args,
-                      struct why *why)
+static enum err check_form(const struct subcommand *s, const struct user_input *typed, const struct arguments *args,
+                           struct why *why)
 {
     const bool begins_empty = args->operand_count > 0 && args->operands[0][0] == '\0';
     const bool has_prefix = option_is_given(typed, OPTION_PREFIX) || option_is_given(typed, OPTION_ALL);

@@ -140,14 +140,14 @@ static bool read_seconds(const char *text, uint64_t *utc_ms)
     return true;
 }
 
-static int refuse(struct why *why)
+static enum err refuse(struct why *why)
 {
     return why_set(why, ERR_INVALID,
                    "takes a revision (4711), a time ago (10m, 1h30m) or a time (14:30, \"14:30 UTC\", "
                    "\"2026-12-26 14:30:05\", 2026-12-26T13:30:05Z, @SECONDS, the output of date)");
 }
 
-static int parse_local_time(const char *text, uint64_t *utc_ms, struct why *why)
+static enum err parse_local_time(const char *text, uint64_t *utc_ms, struct why *why)
 {
     const struct view zone = zone_find_word(text);
     char without_zone[TYPED_MAX];
@@ -169,7 +169,7 @@ static int parse_local_time(const char *text, uint64_t *utc_ms, struct why *why)
     return 0;
 }
 
-static int parse_time(const char *text, uint64_t *utc_ms, struct why *why)
+static enum err parse_time(const char *text, uint64_t *utc_ms, struct why *why)
 {
     if (read_time_ago(text, utc_ms) || read_seconds(text, utc_ms))
         return 0;
@@ -178,7 +178,7 @@ static int parse_time(const char *text, uint64_t *utc_ms, struct why *why)
     return parse_local_time(text, utc_ms, why);
 }
 
-int when_parse(const char *input, struct when *out, struct why *why)
+enum err when_parse(const char *input, struct when *out, struct why *why)
 {
     char text[TYPED_MAX];
     uint64_t revision = 0;

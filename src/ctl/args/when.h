@@ -17,7 +17,7 @@ struct when {
 /* Parses `input`, which has the syntax of the -at option (raftctl(1)). Sets *out to a revision, or
  * to an RFC 3339 time in UTC. On ERR_INVALID, *why is a message to print after the option's
  * name. */
-int when_parse(const char *input, struct when *out, struct why *why);
+enum err when_parse(const char *input, struct when *out, struct why *why);
 
 /* Formats a member's timestamp in local time, as "2026-12-26 07:26:24", which when_parse accepts.
  * Returns "-" if the argument is not a time. */

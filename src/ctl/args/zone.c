@@ -146,7 +146,7 @@ static bool find_local_moment(struct view word, uint64_t local_ms, int64_t near_
 }
 
 /* The offsets of the day before and of the day after are all that the local time can have. */
-static int local_moment_of(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why)
+static enum err local_moment_of(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why)
 {
     const int64_t day_ms = MINUTE_MS * 60 * 24;
     uint64_t first_ms = 0, second_ms = 0;
@@ -173,7 +173,7 @@ static int local_moment_of(struct view word, uint64_t local_ms, uint64_t *utc_ms
     return 0;
 }
 
-int zone_local_to_utc(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why)
+enum err zone_local_to_utc(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why)
 {
     int64_t east_ms = 0;
 

@@ -21,7 +21,7 @@ struct view zone_find_word(const char *text);
 /* These convert between UTC and the local time of the zone that `word` names. An empty `word` means
  * this machine's zone. On ERR_INVALID, *why is a message to print after the name of the option that
  * gave the time. */
-int zone_local_to_utc(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why);
+enum err zone_local_to_utc(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why);
 uint64_t zone_utc_to_local(struct view word, uint64_t utc_ms);
 
 #endif

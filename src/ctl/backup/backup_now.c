@@ -100,7 +100,7 @@ static void take_report(struct member_request *m, json_t *report)
         m->result = RESULT_DONE;
     } else if (strcmp(state, "failed") == 0) {
         m->result = RESULT_FAILED;
-        why_set(&m->why, 0, "%s", field_text(report, "error"));
+        why_printf(&m->why, "%s", field_text(report, "error"));
     }
 }
 
@@ -135,12 +135,12 @@ static void take_failure(const struct round *r, struct member_request *m, uint64
 
     if (response->status == HTTP_METHOD_NOT_ALLOWED) {
         m->result = RESULT_UNSUPPORTED;
-        why_set(&m->why, 0, "it runs raftd 0.8.0 or earlier, which cannot write a backup on request: upgrade it");
+        why_printf(&m->why, "it runs raftd 0.8.0 or earlier, which cannot write a backup on request: upgrade it");
         return;
     }
     if (response->status == HTTP_NOT_FOUND) {
         m->result = RESULT_UNSUPPORTED;
-        why_set(&m->why, 0, "the server at its address has no route for scheduled backups");
+        why_printf(&m->why, "the server at its address has no route for scheduled backups");
         return;
     }
     if (m->silent_since_ms == 0)
@@ -212,9 +212,9 @@ static void show_wait(struct progress *line, const struct member_request *m)
     struct why text;
 
     if (m->id == 0 || m->silent_since_ms != 0)
-        why_set(&text, 0, "waiting for %s", m->name);
+        why_printf(&text, "waiting for %s", m->name);
     else
-        why_set(&text, 0, "%s is %s its backup", m->name, field_text(m->report, "state"));
+        why_printf(&text, "%s is %s its backup", m->name, field_text(m->report, "state"));
     progress_show_wait(line, text.text);
 }
 

@@ -27,7 +27,7 @@ void member_progress_of_backup(const struct http_server *server, struct progress
     struct why text = {"the member is writing the backup"};
 
     if (bytes > 0)
-        why_set(&text, 0, "the member is writing the backup: %s", output_size(bytes).text);
+        why_printf(&text, "the member is writing the backup: %s", output_size(bytes).text);
     progress_show_wait(line, text.text);
 }
 
@@ -37,6 +37,6 @@ void member_progress_of_restore(const struct http_server *server, struct progres
     struct why text = {"the leader is replicating the backup"};
 
     if (percent > 0)
-        why_set(&text, 0, "the leader is replicating the backup: %u%%", (unsigned)percent);
+        why_printf(&text, "the leader is replicating the backup: %u%%", (unsigned)percent);
     progress_show_wait(line, text.text);
 }

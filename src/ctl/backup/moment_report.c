@@ -36,9 +36,9 @@ static void report_refusal(const struct catalogue *c, struct moment wanted, cons
     struct why moment = {"its newest moment"};
 
     if (wanted.kind == MOMENT_REVISION)
-        why_set(&moment, 0, "revision %" PRIu64, wanted.value);
+        why_printf(&moment, "revision %" PRIu64, wanted.value);
     if (wanted.kind == MOMENT_TIME)
-        why_set(&moment, 0, "%s", time_in_words(wanted.value + 1).text);
+        why_printf(&moment, "%s", time_in_words(wanted.value + 1).text);
     warnx("the archive %s cannot provide %s: %s", c->directory, moment.text, cause);
 }
 

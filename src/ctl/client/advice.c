@@ -73,7 +73,7 @@ static void append(struct why *why, const char *separator, const char *text)
 {
     const struct why before = *why;
 
-    why_set(why, 0, "%s%s%s", before.text, separator, text);
+    why_printf(why, "%s%s%s", before.text, separator, text);
 }
 
 struct why advice_for(const struct http_response *response, struct advice_context context)
@@ -84,17 +84,17 @@ struct why advice_for(const struct http_response *response, struct advice_contex
     struct why why = response->why;
 
     if (failed_read != NULL) {
-        why_set(&why, 0, "%s", failed_read);
+        why_printf(&why, "%s", failed_read);
         if (context.suggests_stale)
             append(&why, " ", "(-stale reads one member's local data)");
     } else if (says_only_not_leader(response)) {
-        why_set(&why, 0, NO_LEADER);
+        why_printf(&why, NO_LEADER);
     } else if (credentials != NULL && context.has_password && strcmp(response->cause, "needs_certificate") != 0) {
-        why_set(&why, 0, "authentication failed: the user name or the password is wrong");
+        why_printf(&why, "authentication failed: the user name or the password is wrong");
     } else if (credentials != NULL && response->offers_secret) {
-        why_set(&why, 0, "a joining server needs the cluster's -secret, and a client needs %s", credentials);
+        why_printf(&why, "a joining server needs the cluster's -secret, and a client needs %s", credentials);
     } else if (credentials != NULL) {
-        why_set(&why, 0, "authentication required: provide %s", credentials);
+        why_printf(&why, "authentication required: provide %s", credentials);
         if (context.has_token && strcmp(response->cause, "needs_certificate") != 0)
             append(&why, "; ", "the token that was sent matches no user, for example after user rotate or user remove");
         else if (strcmp(response->cause, "needs_certificate") != 0)

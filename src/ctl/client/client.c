@@ -71,12 +71,12 @@ static bool replace_refused_credentials(struct client *c, uint64_t deadline_ms)
         usleep(CLIENT_POLL_PAUSE_US);
     }
     if (c->options.password_file != NULL)
-        why_set(&c->response.why, 0, "the password was rejected, and -password-file %s no longer contains a password",
-                c->options.password_file);
+        why_printf(&c->response.why, "the password was rejected, and -password-file %s no longer contains a password",
+                   c->options.password_file);
     else
-        why_set(&c->response.why, 0,
-                "the token was rejected, and -token-file no longer contains a token: write a valid token to %s",
-                c->options.token_file);
+        why_printf(&c->response.why,
+                   "the token was rejected, and -token-file no longer contains a token: write a valid token to %s",
+                   c->options.token_file);
     return false;
 }
 

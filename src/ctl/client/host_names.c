@@ -227,7 +227,7 @@ static bool needs_name_server(const char *host)
     return false;
 }
 
-int host_names_resolve(const char *address, uint64_t limit_ms, const char **entry, struct why *why)
+enum err host_names_resolve(const char *address, uint64_t limit_ms, const char **entry, struct why *why)
 {
     struct address parsed;
 

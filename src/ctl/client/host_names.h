@@ -14,7 +14,7 @@
 /* Sets *entry to the addresses of HOST:PORT for CURLOPT_RESOLVE, which are valid until the next
  * call, or to NULL if libcurl is to resolve the host itself. Waits until the look-up has run for
  * `limit_ms` at most. The only error is ERR_RESOLVE. */
-int host_names_resolve(const char *address, uint64_t limit_ms, const char **entry, struct why *why);
+enum err host_names_resolve(const char *address, uint64_t limit_ms, const char **entry, struct why *why);
 /* Ends the running look-ups. Call it before an exec, because the new program would inherit them. */
 void host_names_cancel(void);
 

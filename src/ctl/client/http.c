@@ -224,7 +224,7 @@ static void read_location(const char *url, struct http_response *response)
 
     response->leader_speaks_tls = text_skip(&rest, "https://");
     if (response->leader_speaks_tls || text_skip(&rest, "http://"))
-        text_copy(response->leader, sizeof response->leader, text_cut(&rest, '/'));
+        (void)text_copy(response->leader, sizeof response->leader, text_cut(&rest, '/')); /* else it stays empty */
 }
 
 /* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. Release 0.3.0 has the
@@ -269,7 +269,7 @@ static void read_response(const struct transfer *t, const char *address, struct 
     (void)text_u64(header(t, "Raftd-Max-Value-Size"), INT64_MAX, &response->max_value_size);
     (void)text_u64(header(t, "Retry-After"), INT32_MAX, &response->retry_after_s);
     response->leaves_out_users = strcmp(header(t, "Raftd-Users"), "left-out") == 0;
-    why_set(&response->reason, 0, "%s", header(t, "Raftd-Reason"));
+    why_printf(&response->reason, "%s", header(t, "Raftd-Reason"));
     read_location(header(t, "Location"), response);
     if (!http_is_success(response))
         read_error(t, response);

@@ -33,7 +33,7 @@ static void show_reason(struct progress *line, const char *server, const struct 
 
     (void)text_skip(&reason, "not ready: ");
     if (response->contact == CONTACT_RESPONDED)
-        why_set(&text, 0, "%s: %.*s", server, (int)reason.size, (const char *)reason.data);
+        why_printf(&text, "%s: %.*s", server, (int)reason.size, (const char *)reason.data);
     progress_show_wait(line, text.text);
 }
 

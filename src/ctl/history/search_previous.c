@@ -148,7 +148,7 @@ static bool search_base(const struct pending *p, struct archive_scan *scan, size
     struct catalogue_entry *e = &scan->catalogue.entries[entry];
     const struct path path = archive_name_path(scan->catalogue.directory, &e->name);
     struct dump_file *file = dump_file_new(path.text);
-    const int error = dump_file_open(file, NULL);
+    const enum err error = dump_file_open(file, NULL);
 
     if (error == ERR_PERMISSION)
         err(EXIT_LOCAL_ERROR, "%s", path.text);

@@ -243,7 +243,7 @@ static struct why end_time_of(const struct timeline *t, const struct segment *s)
             time_ms = MAX(time_ms, e->reach.time_ms);
     }
     if (time_ms != 0)
-        why_set(&words, 0, " (%s)", time_in_words(time_ms).text);
+        why_printf(&words, " (%s)", time_in_words(time_ms).text);
     return words;
 }
 

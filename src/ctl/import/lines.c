@@ -75,7 +75,7 @@ static void exit_in_part(struct client *client, enum outcome outcome, const stru
     const uint64_t written = part->lines_before + client->response.lines_written;
     const struct why cause = client->response.why;
 
-    why_set(&client->response.why, 0, "%s, from line %" PRIu64 " on: %s", file->name, written + 1, cause.text);
+    why_printf(&client->response.why, "%s, from line %" PRIu64 " on: %s", file->name, written + 1, cause.text);
     if (written > 0)
         warnx("the import is incomplete: the lines up to %" PRIu64 " are written", written);
     client_exit(client, outcome);

@@ -243,7 +243,7 @@ static struct machine parse_listed_machine(const struct setup *s, struct view wo
 
     if (listed == NULL || m.address.port == CLIENT_PORT || m.address.port == listed->address.port)
         return m;
-    why_set(&why, ERR_NOT_FOUND, "that machine uses port %u", (unsigned)listed->address.port);
+    why_printf(&why, "that machine uses port %u", (unsigned)listed->address.port);
     setup_refuse_word("the host", word, &why);
 }
 
@@ -255,7 +255,7 @@ static void remove_machine(struct setup *s, struct view word)
     struct why why;
 
     if (!was_listed && !has_directory) {
-        why_set(&why, ERR_NOT_FOUND, "%s/" LAYOUT_SERVERS " lists no such machine", s->dir);
+        why_printf(&why, "%s/" LAYOUT_SERVERS " lists no such machine", s->dir);
         setup_refuse_word("the host", word, &why);
     }
     if (s->machines.count == 0)
@@ -345,7 +345,7 @@ static void check_directory(const struct setup *s, const char *name)
             return;
     if (setup_is_client(s, name))
         return;
-    why_set(&why, ERR_NOT_FOUND, "no machine or client has such a directory in %s", s->dir);
+    why_printf(&why, "no machine or client has such a directory in %s", s->dir);
     setup_refuse_word("the name", view_of_text(name), &why);
 }
 

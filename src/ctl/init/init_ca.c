@@ -156,9 +156,9 @@ static X509 *find_certificate(const EVP_PKEY *key, struct view certificates, str
     BIO *reader = new_reader(certificates);
     X509 *x = read_certificate(reader);
 
-    why_set(why, ERR_INVALID, "the CA certificate is not in PEM format");
+    why_printf(why, "the CA certificate is not in PEM format");
     while (x != NULL && X509_check_private_key(x, key) != 1) {
-        why_set(why, ERR_INVALID, "the CA key does not match the CA certificate");
+        why_printf(why, "the CA key does not match the CA certificate");
         X509_free(x);
         x = read_certificate(reader);
     }
@@ -166,7 +166,7 @@ static X509 *find_certificate(const EVP_PKEY *key, struct view certificates, str
     return x;
 }
 
-int ca_load(struct ca *a, struct view key, struct view certificates, struct why *why)
+enum err ca_load(struct ca *a, struct view key, struct view certificates, struct why *why)
 {
     BIO *reader = new_reader(key);
     struct ca loaded = {.key = PEM_read_bio_PrivateKey(reader, NULL, NULL, no_password)};

@@ -29,7 +29,7 @@ struct server_hosts {
 void ca_create(struct ca *a);
 /* Loads the CA whose key is `key`, from among `certificates`. On ERR_INVALID, *why says whether the
  * key or the certificate is invalid. */
-int ca_load(struct ca *a, struct view key, struct view certificates, struct why *why);
+enum err ca_load(struct ca *a, struct view key, struct view certificates, struct why *why);
 void ca_copy(struct ca *to, const struct ca *from);
 void ca_clear(struct ca *a);
 

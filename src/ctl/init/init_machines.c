@@ -89,7 +89,7 @@ static void name_machine(struct machine *m)
     snprintf(m->directory, sizeof m->directory, "%s", is_local ? m->name : a->host);
 }
 
-int machine_parse(struct view word, struct machine *out, struct why *why)
+enum err machine_parse(struct view word, struct machine *out, struct why *why)
 {
     struct machine m = {.name = ""};
 
@@ -108,7 +108,7 @@ int machine_parse(struct view word, struct machine *out, struct why *why)
     return 0;
 }
 
-int machine_parse_alias(struct view word, struct address *out, struct why *why)
+enum err machine_parse_alias(struct view word, struct address *out, struct why *why)
 {
     const bool is_wildcard = text_skip(&word, "*.");
     struct address a;
@@ -141,7 +141,7 @@ static bool share_a_port(const struct address *a, const struct address *b)
     return distance == 0 || distance == PEER_PORT_OFFSET;
 }
 
-static int check_pair(const struct machine *m, const struct machine *other, struct why *why)
+static enum err check_pair(const struct machine *m, const struct machine *other, struct why *why)
 {
     const bool is_local = address_is_loopback(m->address.host);
 
@@ -162,7 +162,7 @@ static int check_pair(const struct machine *m, const struct machine *other, stru
     return 0;
 }
 
-int machines_add(struct machines *list, const struct machine *m, struct why *why)
+enum err machines_add(struct machines *list, const struct machine *m, struct why *why)
 {
     for (unsigned i = 0; i < list->count; i++)
         if (check_pair(m, &list->all[i], why) != 0)

@@ -26,13 +26,13 @@ struct machines {
 
 /* Parses HOST or HOST:PORT, optionally as a URL. An IPv6 address needs brackets only before a
  * port. */
-int machine_parse(struct view word, struct machine *out, struct why *why);
+enum err machine_parse(struct view word, struct machine *out, struct why *why);
 /* Parses an additional host for a certificate. A name may begin with "*.". */
-int machine_parse_alias(struct view word, struct address *out, struct why *why);
+enum err machine_parse_alias(struct view word, struct address *out, struct why *why);
 bool machine_is_numeric(const char *host);
 
 /* Adds a machine. Returns ERR_INVALID if it cannot be in the same cluster as the others. */
-int machines_add(struct machines *list, const struct machine *m, struct why *why);
+enum err machines_add(struct machines *list, const struct machine *m, struct why *why);
 /* Returns the machine in the list that has the same `directory` as `m`, or NULL. */
 const struct machine *machines_find(const struct machines *list, const struct machine *m);
 /* Removes the machine that machines_find would return. Returns false if there is none. */

@@ -82,13 +82,13 @@ static struct http_response ask(const struct probe *p, struct question q, struct
 
 static enum probe_result unmet(struct why *why, const char *text)
 {
-    why_set(why, 0, "%s", text);
+    why_printf(why, "%s", text);
     return PROBE_UNMET;
 }
 
 static enum probe_result unchecked(struct why *why, const struct http_response *r)
 {
-    why_set(why, 0, "cannot be checked: %s", r->why.text);
+    why_printf(why, "cannot be checked: %s", r->why.text);
     return r->contact == CONTACT_NOT_SENT || r->contact == CONTACT_LOST ? PROBE_UNREACHABLE : PROBE_UNMET;
 }
 
@@ -114,7 +114,7 @@ static enum probe_result check_membership(const struct machines *listed, const s
         const json_t *member = json_array_get(members, i);
 
         if (!has_directory(listed, member)) {
-            why_set(why, 0, "is in a cluster with %s, which has no directory", field_text(member, "name"));
+            why_printf(why, "is in a cluster with %s, which has no directory", field_text(member, "name"));
             return PROBE_UNLISTED;
         }
     }

@@ -94,7 +94,7 @@ struct why visible_message(struct view text)
 
     visible_append(&escaped, view_of(text.data, MIN(text.size, sizeof message.text)));
     bytes_append_char(&escaped, '\0');
-    why_set(&message, 0, "%s", (const char *)escaped.data);
+    why_printf(&message, "%s", (const char *)escaped.data);
     bytes_clear(&escaped);
     return message;
 }

@@ -29,7 +29,7 @@ static bool find_json_fault(struct view value, struct why *fault)
     json_error_t error;
 
     if (view_starts_with(value, view_of_text("\xff\xfe")) || view_starts_with(value, view_of_text("\xfe\xff"))) {
-        why_set(fault, 0, "not valid JSON, at line 1: it is UTF-16; save it as UTF-8");
+        why_printf(fault, "not valid JSON, at line 1: it is UTF-16; save it as UTF-8");
         return true;
     }
     (void)text_skip(&value, TEXT_BYTE_ORDER_MARK);
@@ -42,7 +42,7 @@ static bool find_json_fault(struct view value, struct why *fault)
     char *quotation = strstr(error.text, " near '");
     if (quotation != NULL)
         *quotation = '\0';
-    why_set(fault, 0, "not valid JSON, at line %d: %s", error.line, error.text);
+    why_printf(fault, "not valid JSON, at line %d: %s", error.line, error.text);
     return true;
 }
 
@@ -52,7 +52,7 @@ static bool find_yaml_fault(struct view value, struct why *fault)
 
     if (!yaml_syntax_find_fault(value, &found))
         return false;
-    why_set(fault, 0, "not valid YAML, at line %zu: %s", found.line, found.problem);
+    why_printf(fault, "not valid YAML, at line %zu: %s", found.line, found.problem);
     return true;
 }
 

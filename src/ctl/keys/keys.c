@@ -61,8 +61,8 @@ static void suggest_prefix(struct ctl *ctl, const struct operand *key)
         return;
     if (last == '*')
         prefix_size -= strlen("%2A");
-    why_set(&ctl->client.response.why, 0, "no such key: for all keys with this prefix, use raftctl %s -prefix %.*s",
-            ctl->args.name, (int)prefix_size, key->encoded);
+    why_printf(&ctl->client.response.why, "no such key: for all keys with this prefix, use raftctl %s -prefix %.*s",
+               ctl->args.name, (int)prefix_size, key->encoded);
 }
 
 static void request_key(struct ctl *ctl, const struct request *r, const struct operand *key)

@@ -28,7 +28,7 @@ void base_file_open(struct base_file *b, struct catalogue *c, size_t entry)
     CHECK(name->kind == ARCHIVE_BASE);
     *b = (struct base_file){.directory = c->directory, .entry = &c->entries[entry], .file = dump_file_new(path.text)};
 
-    const int error = dump_file_open(b->file, NULL);
+    const enum err error = dump_file_open(b->file, NULL);
     if (error == ERR_PERMISSION)
         err(EXIT_LOCAL_ERROR, "%s", path.text);
     b->in = dump_file_reader(b->file);

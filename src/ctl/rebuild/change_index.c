@@ -10,7 +10,7 @@
 
 static_assert(COMMAND_KEY_MAX + sizeof(struct change_location) <= SORTER_PAIR_MAX, "the sorter takes any key");
 
-static void exit_if_unsorted(struct change_index *x, int error)
+static void exit_if_unsorted(struct change_index *x, enum err error)
 {
     if (error == 0)
         return;
@@ -47,7 +47,7 @@ bool change_index_next(struct change_index *x)
 {
     struct sorter_pair pair;
     struct change_location location;
-    const int error = sorter_next(x->locations, &pair);
+    const enum err error = sorter_next(x->locations, &pair);
 
     if (error == ERR_NOT_FOUND)
         return false;

@@ -70,7 +70,7 @@ static void note_unreadable(struct change_walk *w)
 
     if (errno == EACCES)
         err(EXIT_LOCAL_ERROR, "%s", archive_name_path(c->directory, &c->entries[w->open_entry].name).text);
-    why_set(&why, 0, "it cannot be read: %s", strerror(errno));
+    why_printf(&why, "it cannot be read: %s", strerror(errno));
     note_corruption(w, (struct checkpoint){}, why.text);
 }
 

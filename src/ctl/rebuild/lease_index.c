@@ -10,7 +10,7 @@
 
 enum { REVISION_AT = 0, TTL_AT = 8, OWNER_AT = 16 };
 
-int lease_index_open(struct lease_index *x, const char *scratch)
+enum err lease_index_open(struct lease_index *x, const char *scratch)
 {
     *x = (struct lease_index){};
     return sorter_new(scratch, REBUILD_SORT_BYTES, &x->notes);
@@ -21,7 +21,7 @@ void lease_index_close(struct lease_index *x)
     sorter_free(x->notes);
 }
 
-int lease_index_add_grant(struct lease_index *x, uint64_t id, const struct lease_grant *grant)
+enum err lease_index_add_grant(struct lease_index *x, uint64_t id, const struct lease_grant *grant)
 {
     uint8_t key[RECORD_LEASE_KEY_SIZE];
     uint8_t value[OWNER_AT + ORIGIN_TEXT_MAX];
@@ -42,7 +42,7 @@ int lease_index_add_grant(struct lease_index *x, uint64_t id, const struct lease
                       (struct sorter_pair){record_lease_key(id, key), view_of(value, OWNER_AT + grant->owner.size)});
 }
 
-int lease_index_add_use(struct lease_index *x, uint64_t id)
+enum err lease_index_add_use(struct lease_index *x, uint64_t id)
 {
     uint8_t key[RECORD_LEASE_KEY_SIZE];
 
@@ -52,7 +52,7 @@ int lease_index_add_use(struct lease_index *x, uint64_t id)
     return sorter_add(x->notes, (struct sorter_pair){.key = record_lease_key(id, key)});
 }
 
-int lease_index_rewind(struct lease_index *x)
+enum err lease_index_rewind(struct lease_index *x)
 {
     return sorter_rewind(x->notes);
 }
@@ -68,10 +68,10 @@ static void take_grant(struct lease_index *x, struct view note)
 }
 
 /* The uses were added after all grants, so the sorter yields them first. */
-int lease_index_next(struct lease_index *x)
+enum err lease_index_next(struct lease_index *x)
 {
     struct sorter_pair note;
-    int err = sorter_next(x->notes, &note);
+    enum err err = sorter_next(x->notes, &note);
 
     while (err == 0 && note.value.size > 0)
         err = sorter_next(x->notes, &note);

@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "etcd_files/sorter.h"
 #include "wire/changes.h"
 #include "wire/limits.h"
@@ -24,17 +25,17 @@ struct lease_index {
     uint8_t owner[ORIGIN_TEXT_MAX];
 };
 
-int lease_index_open(struct lease_index *x, const char *scratch);
+enum err lease_index_open(struct lease_index *x, const char *scratch);
 void lease_index_close(struct lease_index *x);
 
 /* These functions ignore the id 0, and an unknown grant. Add the grants in the order of changes. */
-int lease_index_add_grant(struct lease_index *x, uint64_t id, const struct lease_grant *grant);
-int lease_index_add_use(struct lease_index *x, uint64_t id);
+enum err lease_index_add_grant(struct lease_index *x, uint64_t id, const struct lease_grant *grant);
+enum err lease_index_add_use(struct lease_index *x, uint64_t id);
 
 /* Call it after the last addition. */
-int lease_index_rewind(struct lease_index *x);
+enum err lease_index_rewind(struct lease_index *x);
 /* Sets x->lease to the next used lease in the order of a dump, with its last grant. Returns
  * ERR_NOT_FOUND at the end. */
-int lease_index_next(struct lease_index *x);
+enum err lease_index_next(struct lease_index *x);
 
 #endif

@@ -9,7 +9,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
-static void note_scratch_result(struct merge *m, int error)
+static void note_scratch_result(struct merge *m, enum err error)
 {
     if (error != 0)
         m->scratch_errno = errno != 0 ? errno : EIO;
@@ -89,7 +89,7 @@ static void yield_lease(struct merge *m, struct record lease)
 
 static void merge_leases(struct merge *m)
 {
-    int error = lease_index_rewind(&m->leases);
+    enum err error = lease_index_rewind(&m->leases);
 
     while (error == 0) {
         error = lease_index_next(&m->leases);

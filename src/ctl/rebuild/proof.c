@@ -35,7 +35,7 @@ struct comparison {
     bool has_next_lacking;
 };
 
-static void exit_if_unsorted(const struct comparison *x, int error)
+static void exit_if_unsorted(const struct comparison *x, enum err error)
 {
     if (error != 0)
         err(EXIT_LOCAL_ERROR, "a temporary file beside %s", x->scratch.text);
@@ -68,12 +68,12 @@ static void note_difference(struct comparison *x, const struct record *r, const 
     if (x->differences++ > 0)
         return;
     if (r->is_lease) {
-        why_set(&x->first_difference, 0, "the lease %" PRIu64 " %s", record_lease_id(r->key), difference);
+        why_printf(&x->first_difference, "the lease %" PRIu64 " %s", record_lease_id(r->key), difference);
         return;
     }
     text_percent_encode(&key, r->key);
-    why_set(&x->first_difference, 0, "the key %.*s%s %s", (int)MIN(key.size, PROOF_KEY_SHOWN_BYTES),
-            (const char *)key.data, key.size > PROOF_KEY_SHOWN_BYTES ? "..." : "", difference);
+    why_printf(&x->first_difference, "the key %.*s%s %s", (int)MIN(key.size, PROOF_KEY_SHOWN_BYTES),
+               (const char *)key.data, key.size > PROOF_KEY_SHOWN_BYTES ? "..." : "", difference);
     bytes_clear(&key);
 }
 
@@ -184,7 +184,7 @@ static bool compare_with_previous(struct comparison *x, size_t base)
 
 static void advance_lacking(struct comparison *x)
 {
-    const int error = sorter_next(x->lacking, &x->next_lacking);
+    const enum err error = sorter_next(x->lacking, &x->next_lacking);
 
     x->has_next_lacking = error == 0;
     if (error != ERR_NOT_FOUND)
@@ -241,9 +241,9 @@ struct proof proof_compare(struct catalogue *c, const struct period *p, size_t b
     if (proof.outcome == PROOF_EQUAL)
         proof.ended_leases = x.lacking_count;
     if (x.differences > 0)
-        why_set(&proof.difference, 0,
-                "the rebuild of revision %" PRIu64 " differs from its base in %" PRIu64 " record%s: %s",
-                c->entries[base].name.first, x.differences, text_plural(x.differences), x.first_difference.text);
+        why_printf(&proof.difference,
+                   "the rebuild of revision %" PRIu64 " differs from its base in %" PRIu64 " record%s: %s",
+                   c->entries[base].name.first, x.differences, text_plural(x.differences), x.first_difference.text);
     return proof;
 }
 

@@ -152,7 +152,7 @@ static void append_line(struct bytes *text, struct line line)
                      line.numbers[0], line.numbers[1]);
 }
 
-int proof_results_save(const struct proof_results *r, const struct catalogue *c)
+enum err proof_results_save(const struct proof_results *r, const struct catalogue *c)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
@@ -164,7 +164,7 @@ int proof_results_save(const struct proof_results *r, const struct catalogue *c)
             append_line(&text, (struct line){"range", r->ranges[i].base, {r->ranges[i].since, 0}});
     }
 
-    const int err = file_replace(path_of_results(c->directory).text, text.data, text.size);
+    const enum err err = file_replace(path_of_results(c->directory).text, text.data, text.size);
     bytes_clear(&text);
     return err;
 }

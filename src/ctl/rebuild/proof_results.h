@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/rebuild/rebuild.h"
 
@@ -35,7 +36,7 @@ struct proof_results {
 /* Initializes *r. A missing file or an invalid line gives no result. */
 void proof_results_load(struct proof_results *r, const char *directory);
 /* Leaves out the ranges that have expired from `c`. */
-int proof_results_save(const struct proof_results *r, const struct catalogue *c);
+enum err proof_results_save(const struct proof_results *r, const struct catalogue *c);
 void proof_results_clear(struct proof_results *r);
 
 /* It replaces an earlier range of the same base backup. */

@@ -61,8 +61,8 @@ enum outcome user_send_request(struct client *client, const struct request *requ
     const enum outcome outcome = client_request(client, request);
 
     if (strcmp(client->response.code, "no_such_path") == 0)
-        why_set(&client->response.why, 0,
-                "this member does not support stored users: upgrade all members to raftd 0.4.0 or later");
+        why_printf(&client->response.why,
+                   "this member does not support stored users: upgrade all members to raftd 0.4.0 or later");
     return outcome;
 }
 

@@ -237,7 +237,7 @@ static bool plan_txn(struct plan *p, const struct etcd_txn_request *q, unsigned 
 static bool plan_op(struct plan *p, struct view message, unsigned items_max)
 {
     struct kv_op op;
-    const int err = kv_op_decode(message, &op);
+    const enum err err = kv_op_decode(message, &op);
 
     if (err == ERR_NOT_FOUND) {
         rpc_fail(p->rpc, GRPC_INVALID, "key not found"); /* etcd's text for an empty operation */

@@ -3,7 +3,7 @@
 #include "base/err.h"
 #include "wire/protobuf.h"
 
-static int decode_request(enum kv_op_kind kind, struct view request, struct kv_op *out)
+static enum err decode_request(enum kv_op_kind kind, struct view request, struct kv_op *out)
 {
     out->kind = kind;
     if (!pb_decode(etcd_request_op[kind].fields, request, &out->request))
@@ -12,7 +12,7 @@ static int decode_request(enum kv_op_kind kind, struct view request, struct kv_o
 }
 
 /* A request without fields has the size 0, so its `data` tells whether it was sent. */
-int kv_op_decode(struct view message, struct kv_op *out)
+enum err kv_op_decode(struct view message, struct kv_op *out)
 {
     struct etcd_request_op op;
 

@@ -3,6 +3,7 @@
 #define ETCD_MESSAGE_KV_OP_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "etcd/message/messages.h"
 
 /* The kinds of operation, in the order of the fields of etcd_request_op and etcd_response_op. */
@@ -26,6 +27,6 @@ enum kv_branch { KV_BRANCH_SUCCESS = 1, KV_BRANCH_FAILURE };
 /* Decodes an etcd_request_op and the request that it contains. The views in *out point into
  * `message`. Returns ERR_NOT_FOUND if the etcd_request_op itself is malformed or empty, or
  * ERR_MALFORMED if the request within it is malformed. */
-int kv_op_decode(struct view message, struct kv_op *out);
+enum err kv_op_decode(struct view message, struct kv_op *out);
 
 #endif

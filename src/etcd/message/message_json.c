@@ -132,7 +132,7 @@ static bool append_string(const struct pb_field *f, const json_t *value, struct 
     return true;
 }
 
-static int refuse_value(const struct pb_field *f, struct why *why)
+static enum err refuse_value(const struct pb_field *f, struct why *why)
 {
     static const char *const wanted[] = {[PB_INT] = "an integer",     [PB_SMALL] = "an integer",
                                          [PB_BOOL] = "true or false", [PB_BYTES] = "base64",
@@ -141,7 +141,7 @@ static int refuse_value(const struct pb_field *f, struct why *why)
     return why_set(why, ERR_MALFORMED, "\"%s\" takes %s", f->name, f->values != NULL ? f->values : wanted[f->type]);
 }
 
-static int read_number(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+static enum err read_number(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
 {
     int64_t number = 0;
 
@@ -151,7 +151,7 @@ static int read_number(const struct pb_field *f, json_t *value, struct bytes *ou
     return 0;
 }
 
-static int read_string(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+static enum err read_string(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
 {
     const size_t opened = pb_open(out, f);
 
@@ -161,12 +161,12 @@ static int read_string(const struct pb_field *f, json_t *value, struct bytes *ou
     return 0;
 }
 
-static int read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why);
+static enum err read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why);
 
-static int read_nested(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+static enum err read_nested(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
 {
     size_t opened = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (!json_is_object(value))
         return refuse_value(f, why);
@@ -176,7 +176,7 @@ static int read_nested(const struct pb_field *f, json_t *value, struct bytes *ou
     return err;
 }
 
-static int read_value(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+static enum err read_value(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
 {
     switch (f->type) {
     case PB_INT:
@@ -195,10 +195,10 @@ static int read_value(const struct pb_field *f, json_t *value, struct bytes *out
 }
 
 /* A repeated field takes an array, or a single value. */
-static int read_field(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+static enum err read_field(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
 {
     const bool is_repeated = f->repeated || f->type == PB_ENUMS;
-    int err = 0;
+    enum err err = 0;
 
     if (!is_repeated || !json_is_array(value))
         return read_value(f, value, out, why);
@@ -207,9 +207,9 @@ static int read_field(const struct pb_field *f, json_t *value, struct bytes *out
     return err;
 }
 
-static int read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why)
+static enum err read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     for (const struct pb_field *f = fields; f->number != 0 && err == 0; f++) {
         json_t *value = find_field(object, f->name);
@@ -232,13 +232,13 @@ static bool is_too_complex(struct view json, size_t values_max)
     return values > values_max || text_json_depth(json) > GATEWAY_DEPTH_MAX;
 }
 
-static int refuse_body(const char *reason, struct why *why)
+static enum err refuse_body(const char *reason, struct why *why)
 {
     return why_set(why, ERR_MALFORMED, "the body must be one JSON object in UTF-8: %s", reason);
 }
 
 /* Appends the body in the form that jansson is to get. */
-static int prepare_body(struct view json, size_t values_max, struct bytes *out, struct why *why)
+static enum err prepare_body(struct view json, size_t values_max, struct bytes *out, struct why *why)
 {
     text_skip(&json, TEXT_BYTE_ORDER_MARK);
     json = text_trim(json, BLANKS);
@@ -251,7 +251,7 @@ static int prepare_body(struct view json, size_t values_max, struct bytes *out, 
 }
 
 /* Reads the object at the front of *json, and moves past it. */
-static int take_message(const struct pb_field *fields, struct view *json, struct bytes *out, struct why *why)
+static enum err take_message(const struct pb_field *fields, struct view *json, struct bytes *out, struct why *why)
 {
     const size_t flags = JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK;
     json_error_t error;
@@ -266,11 +266,11 @@ static int take_message(const struct pb_field *fields, struct view *json, struct
 }
 
 /* etcd ignores all after the first object. That would drop a second write without a word. */
-int message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
-                      struct why *why)
+enum err message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                           struct why *why)
 {
     struct bytes prepared = {.limit = BYTES_NO_LIMIT};
-    int err = prepare_body(json, values_max, &prepared, why);
+    enum err err = prepare_body(json, values_max, &prepared, why);
     struct view rest = bytes_view(&prepared);
 
     if (err == 0)
@@ -281,12 +281,12 @@ int message_from_json(const struct pb_field *fields, struct view json, size_t va
     return err;
 }
 
-int message_list_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
-                           struct why *why)
+enum err message_list_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                                struct why *why)
 {
     static const struct pb_field item = {.number = 1, .type = PB_MESSAGE};
     struct bytes prepared = {.limit = BYTES_NO_LIMIT};
-    int err = prepare_body(json, values_max, &prepared, why);
+    enum err err = prepare_body(json, values_max, &prepared, why);
     struct view rest = bytes_view(&prepared);
 
     while (err == 0 && rest.size > 0) {

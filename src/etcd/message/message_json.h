@@ -20,12 +20,12 @@
 /* Converts one JSON object to protobuf and appends it to `out`. An empty text is an empty message.
  * Returns ERR_MALFORMED and sets *why if the text is invalid or has more than `values_max` JSON
  * values. */
-int message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
-                      struct why *why);
+enum err message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                           struct why *why);
 /* Like message_from_json, but converts a sequence of one or more objects, and appends a list of
  * messages that pb_take can read. */
-int message_list_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
-                           struct why *why);
+enum err message_list_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                                struct why *why);
 /* Appends the message as one JSON object, without a line break. */
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
 /* message_part_to_json converts the next part of a message to JSON, and message_end_json closes the

@@ -265,10 +265,10 @@ static size_t values_max(const struct rpc *r)
     return MAX(GATEWAY_VALUES_MIN, GATEWAY_VALUES_AN_ITEM * r->api->options.max_txn_ops);
 }
 
-static int add_one_request(struct rpc *r, struct view json, struct why *why)
+static enum err add_one_request(struct rpc *r, struct view json, struct why *why)
 {
     struct bytes message = {.limit = BYTES_NO_LIMIT};
-    const int err = message_from_json(r->method->request, json, values_max(r), &message, why);
+    const enum err err = message_from_json(r->method->request, json, values_max(r), &message, why);
 
     if (err == 0)
         rpc_add_request(r, bytes_view(&message));
@@ -276,10 +276,10 @@ static int add_one_request(struct rpc *r, struct view json, struct why *why)
     return err;
 }
 
-static int add_many_requests(struct rpc *r, struct view json, struct why *why)
+static enum err add_many_requests(struct rpc *r, struct view json, struct why *why)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
-    const int err = message_list_from_json(r->method->request, json, values_max(r), &list, why);
+    const enum err err = message_list_from_json(r->method->request, json, values_max(r), &list, why);
     struct view rest = bytes_view(&list), message;
 
     while (err == 0 && pb_take(&rest, &message))
@@ -292,7 +292,7 @@ static int add_many_requests(struct rpc *r, struct view json, struct why *why)
 static void convert_body(struct http_request *request, struct rpc *r)
 {
     struct why why;
-    int err = 0;
+    enum err err = 0;
 
     if (r->method->shape == RPC_BOTH_WAYS)
         err = add_many_requests(r, request->body.received, &why);

@@ -76,8 +76,8 @@ static json_t *call_at(enum join_port port, struct http_call *c, json_t *request
         bytes_append_char(&body, '\0');
         response = json_loads((const char *)body.data, 0, NULL);
         line = message_of(response, (const char *)body.data);
-        why_set(why, 0, "%s returned %d %.*s", address_format(&c->to, at, sizeof at), *status,
-                (int)strcspn(line, "\r\n"), line);
+        why_printf(why, "%s returned %d %.*s", address_format(&c->to, at, sizeof at), *status,
+                   (int)strcspn(line, "\r\n"), line);
     }
     json_decref(request);
     free(text);
@@ -137,7 +137,7 @@ static void report_etcd(const struct join_request *j, const struct join_self *fo
  * its members. A restored one would add it whatever its authentication is. A server that does not
  * say who it is gets the request all the same, except with peer TLS, where *to is changed to
  * its peer port. */
-static int check_cluster(const struct join_request *j, struct address *to, raft_time until, struct why *why)
+static enum err check_cluster(const struct join_request *j, struct address *to, raft_time until, struct why *why)
 {
     struct join_self member;
     char at[ADDRESS_MAX];
@@ -158,7 +158,7 @@ static int check_cluster(const struct join_request *j, struct address *to, raft_
 }
 
 /* A member does not tell an unauthenticated server whether it has a secret. */
-static int refuse_secret(const struct join_request *j, struct address by, struct why *why)
+static enum err refuse_secret(const struct join_request *j, struct address by, struct why *why)
 {
     char at[ADDRESS_MAX];
 
@@ -220,8 +220,8 @@ static json_t *call_to_join(const struct join_request *j, struct http_call *c, i
 }
 
 /* ERR_NOT_FOUND: the leader has no place for this server yet. */
-static int attempt(const struct join_request *j, struct address to, raft_time until, struct identity *out,
-                   struct why *why)
+static enum err attempt(const struct join_request *j, struct address to, raft_time until, struct identity *out,
+                        struct why *why)
 {
     struct http_call c = {"POST", "", to, &j->secret, until};
     char at[ADDRESS_MAX];
@@ -256,7 +256,7 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     return ERR_UNREACHABLE;
 }
 
-int join_next_target(struct view *rest, struct address *out)
+enum err join_next_target(struct view *rest, struct address *out)
 {
     char text[ADDRESS_MAX];
 
@@ -299,7 +299,7 @@ static raft_time max_backoff_ms(const struct join_request *j)
     return JOIN_BACKOFF_MAX_MS;
 }
 
-int join_run(const struct join_request *j, struct identity *out, struct why *why)
+enum err join_run(const struct join_request *j, struct identity *out, struct why *why)
 {
     const raft_time backoff_max = max_backoff_ms(j);
     raft_time backoff = JOIN_BACKOFF_FIRST_MS;
@@ -309,7 +309,7 @@ int join_run(const struct join_request *j, struct identity *out, struct why *why
     struct view rest = {NULL, 0};
     struct address target;
     char at[ADDRESS_MAX];
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned tries = 1;; tries++) {
         raft_time now = clock_now_ms();
@@ -391,18 +391,18 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
     out->is_etcd = status == 404 && etcd_peer_probe(c.to, port, until);
     out->is_serving = json_is_true(json_object_get(response, "serving"));
     if (out->is_etcd)
-        why_set(why, 0, "%s runs etcd: " NO_MIXED_CLUSTER, address_format(&c.to, at, sizeof at));
+        why_printf(why, "%s runs etcd: " NO_MIXED_CLUSTER, address_format(&c.to, at, sizeof at));
     else if (status > 0 && response == NULL && !out->failed_peer_tls)
-        why_set(why, 0, "%s did not report its identity: status %d", address_format(&c.to, at, sizeof at), status);
+        why_printf(why, "%s did not report its identity: status %d", address_format(&c.to, at, sizeof at), status);
     if (!json_is_integer(json_object_get(response, "cluster")) || out->cluster != 0)
         return;
     out->free = forming == NULL || strcmp(theirs, forming) == 0;
     if (!out->free)
-        why_set(why, 0, "%s was not started with the same -cluster: \"%.120s\" there, \"%.120s\" here",
-                address_format(&to, at, sizeof at), theirs, forming);
+        why_printf(why, "%s was not started with the same -cluster: \"%.120s\" there, \"%.120s\" here",
+                   address_format(&to, at, sizeof at), theirs, forming);
 }
 
-int join_await_member(const struct join_request *j, uint64_t cluster)
+enum err join_await_member(const struct join_request *j, uint64_t cluster)
 {
     const raft_time until = clock_now_ms() + j->options->join_timeout_ms;
 
@@ -435,7 +435,7 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
         join_identify(to, JOIN_PEER_PORT, until, NULL, &self, why);
     if (strcmp(self.name, name) != 0) {
         if (self.id != 0)
-            why_set(why, 0, "the server at %s is %s, not %s", address_format(&self.at, at, sizeof at), self.name, name);
+            why_printf(why, "the server at %s is %s, not %s", address_format(&self.at, at, sizeof at), self.name, name);
         return 0;
     }
     request =
@@ -462,10 +462,10 @@ void join_reconfigure(const struct secret *secret, const struct service_reconfig
     if (status / 100 == 2)
         return;
     if (status == 401)
-        why_set(&why, 0,
-                "nothing was changed, because authentication is enabled and the members share no -secret: retry the "
-                "request at the leader, %s",
-                r->stamp.leader);
+        why_printf(&why,
+                   "nothing was changed, because authentication is enabled and the members share no -secret: retry the "
+                   "request at the leader, %s",
+                   r->stamp.leader);
     if (status == 409 || status == 401)
         r->code = SERVICE_CONFLICT;
     else if (status == 503)
@@ -522,7 +522,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
                     why->text);
     if (one->id != 0 && one->cluster_token != j->options->cluster_token) {
         *one = (struct join_self){};
-        why_set(why, 0, "%s has a different --initial-cluster-token", address_format(&target, at, sizeof at));
+        why_printf(why, "%s has a different --initial-cluster-token", address_format(&target, at, sizeof at));
         log_limited(LOG_LEVEL_WARN, "servers with a different token", "cluster token mismatch: error=\"%s\"",
                     why->text);
     }
@@ -533,8 +533,8 @@ static void ask_one(const struct join_request *j, struct address target, struct 
         return;
     }
     one->free = false;
-    why_set(why, 0, "one server, %s, responds at %s and at another address in -cluster: correct the list, or the DNS",
-            one->name, address_format(&target, at, sizeof at));
+    why_printf(why, "one server, %s, responds at %s and at another address in -cluster: correct the list, or the DNS",
+               one->name, address_format(&target, at, sizeof at));
 }
 
 static void add_absent(struct join_poll *poll, const struct address *target)
@@ -555,7 +555,7 @@ static bool poll_once(const struct join_request *j, struct join_poll *out, struc
 
     *out = (struct join_poll){};
     roll_add(&roll, j->id, j->options->peer);
-    why_set(missing, 0, "the first member of the list has not bootstrapped it");
+    why_printf(missing, "the first member of the list has not bootstrapped it");
     for (struct view rest = view_of_text(j->targets); rest.size > 0 && !out->is_taken;) {
         struct join_self one = {};
         struct why response = *missing;
@@ -584,15 +584,15 @@ static bool poll_once(const struct join_request *j, struct join_poll *out, struc
  * other server belongs to a cluster. It bootstraps only if `quorum` servers belong to none, so
  * that the absent ones are no majority. They may still have data, so the first member gives them
  * time to respond, and listens for their calls (state/split_brain.h). */
-int join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why)
+enum err join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why)
 {
     const struct options *o = j->options;
     const raft_time until = clock_now_ms() + o->join_timeout_ms;
     struct why missing = {}, told = {}, rule;
     raft_time due = RAFT_NEVER; /* when the wait for the absent servers ends */
 
-    why_set(&rule, 0, "%u of the %u listed members must be running, including %.*s", quorum, (unsigned)o->cluster_size,
-            (int)strcspn(o->cluster, ","), o->cluster);
+    why_printf(&rule, "%u of the %u listed members must be running, including %.*s", quorum, (unsigned)o->cluster_size,
+               (int)strcspn(o->cluster, ","), o->cluster);
     do {
         const bool all_agree = poll_once(j, out, &missing);
         const bool is_first = o->id == 1;

@@ -5,6 +5,7 @@
 #define SERVER_JOIN_JOIN_H
 
 #include "base/address.h"
+#include "base/err.h"
 #include "net/secret.h"
 #include "server/service/service.h"
 #include "store/datadir.h"
@@ -43,11 +44,11 @@ struct join_poll {
  * cluster. For the first member, it also returns 0 once all servers are present, or `quorum` of
  * them have been for JOIN_ABSENT_MS. Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case
  * *why names a missing member. Call it without the mutex. */
-int join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why);
+enum err join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why);
 
 /* Polls the targets until it finds a member of `cluster` other than this server. Fails with
  * ERR_STOPPED or ERR_TIMEOUT. Call it without the mutex. */
-int join_await_member(const struct join_request *j, uint64_t cluster);
+enum err join_await_member(const struct join_request *j, uint64_t cluster);
 
 /* Asks each target in turn to add this server to the cluster, until a leader has committed the
  * addition. It backs off between attempts, and logs each attempt. Returns ERR_INVALID if the
@@ -55,7 +56,7 @@ int join_await_member(const struct join_request *j, uint64_t cluster);
  * ERR_TIMEOUT or ERR_STOPPED; *why is then a message for the operator. With -rejoin, the
  * timeout restarts whenever a leader tells this server to wait. Call it without the mutex. *out has
  * `backup_auth` and the fields for datadir_record_join; a claim gives the server another ID. */
-int join_run(const struct join_request *j, struct identity *out, struct why *why);
+enum err join_run(const struct join_request *j, struct identity *out, struct why *why);
 
 /* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
  * 0, and join_identify reports the reason in its argument `why`. `name` and `peer` may be "", and
@@ -88,7 +89,7 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
 
 /* Parses the first address of the list HOST:PORT[,...] in *rest, and advances *rest past it. Fails
  * with ERR_INVALID. */
-int join_next_target(struct view *rest, struct address *out);
+enum err join_next_target(struct view *rest, struct address *out);
 
 /* The seeker task queries the seeds, which are the servers in -cluster or -join, one at a time. It
  * asks each seed for its identity once after startup, and repeats the queries while any of the

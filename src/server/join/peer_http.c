@@ -129,7 +129,7 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
     return refuse(r, SERVICE_NOT_FOUND, NO_ROUTE);
 }
 
-static int check_is_member(struct node *n, const struct tls *tls, struct why *why)
+static enum err check_is_member(struct node *n, const struct tls *tls, struct why *why)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
     bool is_member = false;
@@ -144,7 +144,8 @@ static int check_is_member(struct node *n, const struct tls *tls, struct why *wh
 }
 
 /* A join or an invitation states its sender's peer address. Other changes need a member. */
-static int check_certificate(struct node *n, const struct tls *tls, const struct http_peer_request *q, struct why *why)
+static enum err check_certificate(struct node *n, const struct tls *tls, const struct http_peer_request *q,
+                                  struct why *why)
 {
     if (is(q->method, "GET"))
         return 0;

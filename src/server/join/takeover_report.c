@@ -88,7 +88,7 @@ static unsigned decode_ids(const json_t *array, raft_id ids[RAFT_MEMBERS_MAX])
     return count;
 }
 
-static int decode(struct view body, struct takeover_report *out)
+static enum err decode(struct view body, struct takeover_report *out)
 {
     if (body.size == 0 || text_json_depth(body) > PEER_HTTP_BRACKETS_MAX)
         return ERR_NOT_FOUND;
@@ -113,13 +113,13 @@ static int decode(struct view body, struct takeover_report *out)
 }
 
 /* An address has no characters that JSON must escape. */
-int takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why)
+enum err takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why)
 {
     const struct secret secret = node_secret(n);
     struct http_call call = {"POST", "/cluster/takeover", to, &secret, clock_now_ms() + JOIN_QUERY_MS};
     struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
     char request[sizeof "{\"peer\":\"\"}" + ADDRESS_MAX];
-    int err = 0;
+    enum err err = 0;
 
     snprintf(request, sizeof request, "{\"peer\":\"%s\"}", n->options.peer);
     const int status = peer_tls_is_enabled() ? http_call_peer(&call, view_of_text(request), &body, why)
@@ -136,12 +136,12 @@ int takeover_report_fetch(struct node *n, struct address to, struct takeover_rep
     return err;
 }
 
-int takeover_report_try_link(struct node *n, struct address to, struct why *why)
+enum err takeover_report_try_link(struct node *n, struct address to, struct why *why)
 {
     const struct secret secret = node_secret(n);
     const struct hello hello = node_probe_hello(n);
     struct refusal refusal;
-    const int err = link_probe(&secret, &to, &hello, JOIN_QUERY_MS, &refusal);
+    const enum err err = link_probe(&secret, &to, &hello, JOIN_QUERY_MS, &refusal);
 
     if (err == 0)
         return 0;

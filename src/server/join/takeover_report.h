@@ -54,8 +54,8 @@ struct json_t *takeover_report_json(struct node *n);
 /* Requests the report of the server whose peer port is `to`, on behalf of the server `n`. Returns
  * ERR_PERMISSION if that server would also reject a request to join. Returns ERR_NOT_FOUND if it
  * responds without a report, as etcd does. The other errors are those of http_call_peer. */
-int takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why);
+enum err takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why);
 /* Opens a peer link to that server, and closes it. An HTTP proxy passes reports, but no links. */
-int takeover_report_try_link(struct node *n, struct address to, struct why *why);
+enum err takeover_report_try_link(struct node *n, struct address to, struct why *why);
 
 #endif

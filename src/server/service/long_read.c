@@ -162,7 +162,7 @@ static struct kv_read_txn *open_after_commit(struct long_read *l, raft_index ind
 
 /* ---- opening ---- */
 
-bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r)
+bool long_read_check(struct long_read *l, enum err err, struct view key, struct service_result *r)
 {
     if (err != ERR_TIMEOUT) {
         r->code = service_of_store(l->node, err, key, r);
@@ -300,7 +300,7 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
 }
 
 /* Sets r->at. Returns ERR_NOT_FOUND if that revision has been compacted. */
-static int find_revision(struct long_read *l, struct service_as_of at, struct service_result *r)
+static enum err find_revision(struct long_read *l, struct service_as_of at, struct service_result *r)
 {
     if (at.kind == AS_OF_TIME)
         return kv_history_revision_at(l->txn, l->budget, at.time_ms, &r->at);
@@ -310,7 +310,7 @@ static int find_revision(struct long_read *l, struct service_as_of at, struct se
 
 bool long_read_resolve_as_of(struct long_read *l, struct service_as_of at, struct service_result *r)
 {
-    const int err = find_revision(l, at, r);
+    const enum err err = find_revision(l, at, r);
 
     if (err != ERR_NOT_FOUND)
         return long_read_check(l, err, view_of(NULL, 0), r);

@@ -12,6 +12,7 @@
 #include <sys/queue.h>
 
 #include "base/budget.h"
+#include "base/err.h"
 #include "server/service/service.h"
 #include "server/service/service_range.h"
 
@@ -67,7 +68,7 @@ void long_read_close(struct long_read *l); /* may be called for a read that is n
 /* Returns whether `err`, the result of a read from the store, is 0. If the error is a corrupt
  * record, the member stops using its store (quarantines it). `key` is the key that was read, if it
  * is known. */
-bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r);
+bool long_read_check(struct long_read *l, enum err err, struct view key, struct service_result *r);
 
 /* The next three functions require an open read. Pass the same *r that long_read_open or
  * long_read_await has set. */

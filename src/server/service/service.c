@@ -124,7 +124,7 @@ bool service_needs_salvage(struct node *n, struct why *why)
     const bool is_needed = integrity_needs_salvage(s);
 
     if (is_needed)
-        why_set(why, 0, "the store is quarantined (%s); %s", integrity_public_reason(s).text, integrity_advice(s));
+        why_printf(why, "the store is quarantined (%s); %s", integrity_public_reason(s).text, integrity_advice(s));
     node_unlock_unchanged(n, &s);
     return is_needed;
 }

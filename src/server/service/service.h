@@ -16,6 +16,7 @@
 #include "base/address.h"
 #include "base/budget.h"
 #include "base/bytes.h"
+#include "base/err.h"
 #include "base/profile.h"
 #include "base/quota.h"
 #include "base/stopwatch.h"
@@ -510,7 +511,7 @@ struct service_archives {
 };
 void service_archives(struct node *n, struct service_archives *out); /* does not block */
 /* Does not block. Returns the errors of archives_record (state/archives.h). */
-int service_report_archive(struct node *n, const struct archive_report *report);
+enum err service_report_archive(struct node *n, const struct archive_report *report);
 
 /* The figures for the web console's graphs. Unlike service_status, service_load reads only
  * memory. */

@@ -2,13 +2,13 @@
 #include "base/clock.h"
 #include "server/service/service_private.h"
 
-int service_report_archive(struct node *n, const struct archive_report *report)
+enum err service_report_archive(struct node *n, const struct archive_report *report)
 {
     struct shared *s = node_lock(n);
     const raft_time now = clock_now_ms();
 
     archives_expire(&s->archives, s->self.cluster, now);
-    const int err = archives_record(&s->archives, report, now, s->store.metadata.store_revision);
+    const enum err err = archives_record(&s->archives, report, now, s->store.metadata.store_revision);
     node_unlock(n, &s);
     return err;
 }

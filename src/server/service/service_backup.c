@@ -21,7 +21,7 @@
 #include "wire/old/old_lease.h"
 #include "wire/reader.h"
 
-void service_backup_file_failed(struct service_result *r, int err)
+void service_backup_file_failed(struct service_result *r, enum err err)
 {
     if (err == ERR_NO_SPACE)
         r->code = SERVICE_NO_SPACE;
@@ -95,7 +95,7 @@ static void write_file(struct service_backup *b, enum backup_scope scope, struct
     struct dump_id id = {};
     struct kv_stats stats = {};
     struct service_stamp now;
-    int err = dump_file_create_nameless(b->file);
+    enum err err = dump_file_create_nameless(b->file);
 
     service_stamp(n, &now);
     dump_file_observe(b->file, count_progress, n);
@@ -169,7 +169,7 @@ static void open_scheduled(struct service_backup *b, const char *path, struct se
 {
     struct dump_id id = {};
     struct stat st;
-    int err = 0;
+    enum err err = 0;
 
     if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
         r->code = SERVICE_NOT_FOUND;
@@ -256,7 +256,7 @@ void service_backup_use_etcd_format(struct service_backup *b, struct view file_u
                                            .seed = clock_random(),
                                            .auth.file_users = file_users,
                                            .cancel = &b->node->leaving};
-    const int err = dump_read_header(b->reader) ? export_open(&options, &b->export, NULL) : b->reader->err;
+    const enum err err = dump_read_header(b->reader) ? export_open(&options, &b->export, NULL) : b->reader->err;
 
     if (err != 0)
         service_backup_file_failed(r, err);

@@ -599,7 +599,7 @@ static void note_as_of(struct service_result *r, struct kv_as_of as_of)
 static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
 {
     struct kv_as_of as_of = {};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(value != NULL);
     bytes_reset(value);
@@ -649,7 +649,7 @@ static void read_key_with_renewals(struct node *n, struct service_call *c, struc
 static void read_revision(struct node *n, struct bytes *value, struct service_result *r)
 {
     struct kv_as_of as_of = {};
-    int err = kv_store_as_of(n->kv, &as_of);
+    enum err err = kv_store_as_of(n->kv, &as_of);
 
     if (value != NULL)
         bytes_reset(value);

@@ -16,7 +16,7 @@ struct service_changes {
     struct history_filter filter; /* of a search */
     raft_index first;             /* the least revision that it may give */
     struct kv_page *page;
-    int err; /* that has ended them; ERR_NOT_FOUND: all were given */
+    enum err err; /* that has ended them; ERR_NOT_FOUND: all were given */
 };
 
 static struct history_position start_of(uint64_t revision)

@@ -17,7 +17,7 @@
 /* Returns false. */
 static bool refuse(const char *name, const char *must, struct why *why)
 {
-    why_set(why, 0, "\"%s\" must be %s", name, must);
+    why_printf(why, "\"%s\" must be %s", name, must);
     return false;
 }
 
@@ -34,7 +34,7 @@ static bool take_text(const json_t *object, const char *name, char *out, size_t 
         return true;
     if (json_is_string(value) && text_copy(out, size, view_of_text(json_string_value(value))) == 0)
         return true;
-    why_set(why, 0, "\"%s\" must be a string of at most %zu bytes", name, size - 1);
+    why_printf(why, "\"%s\" must be a string of at most %zu bytes", name, size - 1);
     return false;
 }
 
@@ -122,7 +122,7 @@ bool service_json_invitation(const json_t *object, struct service_invitation *ou
         !take_id(object, "replaces", &out->replaces, why))
         return false;
     if (out->cluster == 0 || out->leader[0] == '\0') {
-        why_set(why, 0, "an invitation must contain \"cluster\" and \"leader\"");
+        why_printf(why, "an invitation must contain \"cluster\" and \"leader\"");
         return false;
     }
     return true;

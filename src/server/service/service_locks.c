@@ -83,11 +83,11 @@ static struct found_lock *find_or_add(struct search *s, struct view name)
 }
 
 /* Of the keys of one name, that which was created first holds the lock. */
-static int note_key(struct search *s, struct view name, struct view key)
+static enum err note_key(struct search *s, struct view name, struct view key)
 {
     struct found_lock *lock = find_or_add(s, name);
     struct record record;
-    int err = 0;
+    enum err err = 0;
 
     s->key_count++;
     if (lock == NULL)
@@ -111,7 +111,7 @@ static int note_key(struct search *s, struct view name, struct view key)
 
 /* A ticket sorts after its lock's key. If nobody holds the lock, the ticket is listed under its own
  * name, because it is then what the other waiters are waiting for. */
-static int note_lock_or_ticket(struct search *s, struct view key)
+static enum err note_lock_or_ticket(struct search *s, struct view key)
 {
     struct found_lock *awaited = NULL;
     struct view name;
@@ -125,11 +125,11 @@ static int note_lock_or_ticket(struct search *s, struct view key)
     return 0;
 }
 
-static int find_locks_of_raftctl(struct search *s)
+static enum err find_locks_of_raftctl(struct search *s)
 {
     const struct view prefix = view_of_text(LOCK_KEY_PREFIX);
     struct leased_key found;
-    int err = kv_read_txn_seek_leased(s->txn, (struct leased_key){.key = prefix}, &found);
+    enum err err = kv_read_txn_seek_leased(s->txn, (struct leased_key){.key = prefix}, &found);
 
     while (err == 0 && found.lease == 0 && view_starts_with(found.key, prefix)) {
         err = note_lock_or_ticket(s, found.key);
@@ -156,11 +156,11 @@ static bool is_candidate(struct leased_key k, struct view *name)
     return true;
 }
 
-static int find_locks_of_etcd(struct search *s)
+static enum err find_locks_of_etcd(struct search *s)
 {
     struct leased_key found;
     struct view name;
-    int err = kv_read_txn_seek_leased(s->txn, (struct leased_key){.lease = KV_FIRST_LEASE}, &found);
+    enum err err = kv_read_txn_seek_leased(s->txn, (struct leased_key){.lease = KV_FIRST_LEASE}, &found);
 
     while (err == 0) {
         if (is_candidate(found, &name))

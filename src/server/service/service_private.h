@@ -2,6 +2,7 @@
 #ifndef SERVER_SERVICE_SERVICE_PRIVATE_H
 #define SERVER_SERVICE_SERVICE_PRIVATE_H
 
+#include "base/err.h"
 #include "server/node.h"
 #include "server/service/service.h"
 
@@ -56,7 +57,7 @@ struct kv_read_txn *service_open_store(struct node *n, struct service_result *r)
 /* Returns the service code for `err`, the error of a read from the store. If the error is a corrupt
  * record, the member stops using its store (quarantines it). `key` is the key that was read, if it
  * is known. */
-enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);
+enum service_code service_of_store(struct node *n, enum err err, struct view key, struct service_result *r);
 /* Proposes the entry `e` immediately, without batching it with other writes, and makes the request
  * `q` wait for its result. With OK, the function has consumed the reference to `e`. BUSY means that
  * too many entries are pending. */
@@ -76,6 +77,6 @@ void service_quotas_explain(const struct node *n, quota_set full, struct service
 
 /* Sets the code and the message in *r for `err`, an error on the temporary file of a backup or a
  * restore. */
-void service_backup_file_failed(struct service_result *r, int err);
+void service_backup_file_failed(struct service_result *r, enum err err);
 
 #endif

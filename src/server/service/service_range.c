@@ -101,7 +101,7 @@ uint64_t service_range_count(const struct service_range *range)
 
 bool service_range_next(struct service_range *range, struct record *out, struct service_result *r)
 {
-    const int err = kv_range_next(range->keys, out);
+    const enum err err = kv_range_next(range->keys, out);
 
     return err == 0 || long_read_check(&range->read, err, out->key, r);
 }
@@ -118,7 +118,7 @@ void service_range_mark(struct service_range *range)
 
 bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
 {
-    const int err = kv_range_skim(range->keys, out);
+    const enum err err = kv_range_skim(range->keys, out);
 
     return err == 0 || long_read_check(&range->read, err, out->key, r);
 }
@@ -134,7 +134,7 @@ bool service_range_lease_ttl(struct service_range *range, const struct record *r
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct record lease;
     struct view key;
-    int err = 0;
+    enum err err = 0;
 
     *ttl_ms = 0;
     if (record->lease == 0)

@@ -17,7 +17,7 @@
 #include "wire/content.h"
 #include "wire/txn.h"
 
-enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r)
+enum service_code service_of_store(struct node *n, enum err err, struct view key, struct service_result *r)
 {
     if (err == 0)
         return SERVICE_OK;
@@ -54,7 +54,7 @@ struct kv_read_txn *service_open_store(struct node *n, struct service_result *r)
 
 /* ---- transactions that only read ---- */
 
-static void end_read(struct long_read *l, int err, struct service_result *r)
+static void end_read(struct long_read *l, enum err err, struct service_result *r)
 {
     (void)long_read_check(l, err, view_of(NULL, 0), r);
     long_read_close(l);
@@ -102,7 +102,8 @@ static size_t list_spans(struct view steps, struct key_span spans[SERVICE_OVERLA
     return count;
 }
 
-static int run_steps(const struct long_read *l, struct view steps, struct bytes *output, struct command_result *result)
+static enum err run_steps(const struct long_read *l, struct view steps, struct bytes *output,
+                          struct command_result *result)
 {
     if (l->overlay != NULL)
         return kv_overlay_run(l->overlay, l->txn, steps, l->budget, output, result);
@@ -131,10 +132,10 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
         end_read(&l, kv_read_txn_leased(l.txn, lease, budget, output, &r->applied), r);
 }
 
-static int walk_leased(struct kv_read_txn *t, const struct service_lease_walk *walk, struct budget *budget)
+static enum err walk_leased(struct kv_read_txn *t, const struct service_lease_walk *walk, struct budget *budget)
 {
     struct leased_key found;
-    int err = kv_read_txn_seek_leased(t, (struct leased_key){.lease = walk->lease}, &found);
+    enum err err = kv_read_txn_seek_leased(t, (struct leased_key){.lease = walk->lease}, &found);
 
     while (err == 0 && found.lease == walk->lease) {
         struct view skip_to = found.key;
@@ -170,13 +171,13 @@ void service_read_hash(struct node *n, uint64_t index, struct budget *budget, ui
     long_read_close(&l);
 }
 
-static int hash_keys(struct kv_read_txn *t, struct budget *budget, struct service_keys_hash *keys)
+static enum err hash_keys(struct kv_read_txn *t, struct budget *budget, struct service_keys_hash *keys)
 {
     const raft_index revision = keys->revision != 0 ? keys->revision : kv_read_txn_store_revision(t);
     struct kv_range *range = NULL;
     struct record record;
     uint64_t sum = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (!metadata_can_show(kv_read_txn_metadata(t), revision))
         return ERR_NOT_FOUND;

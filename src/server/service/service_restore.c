@@ -95,7 +95,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     struct dump_header header = {.position = {FILE_REVISION, 1}, .metadata.format = FORMAT_HISTORY};
     struct dump_encoder e;
     struct record record;
-    int err = dump_file_create_nameless(u->file);
+    enum err err = dump_file_create_nameless(u->file);
 
     metadata_restart(&header.metadata, FILE_REVISION, 0);
     e = dump_encode_header(&header, &u->part);

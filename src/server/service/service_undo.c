@@ -111,7 +111,7 @@ static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, s
                       struct service_result *r)
 {
     struct visit v = {.quota_list = &l->node->options.quotas, .of_caller = visit, .context = context};
-    int err = 0;
+    enum err err = 0;
 
     if (plan->command.revision > r->store_revision) /* later entries have changed no key */
         return true;

@@ -108,7 +108,8 @@ static struct archive_entry *make_room(struct archives *all, const struct archiv
     return oldest;
 }
 
-int archives_record(struct archives *all, const struct archive_report *report, raft_time now, raft_index store_revision)
+enum err archives_record(struct archives *all, const struct archive_report *report, raft_time now,
+                         raft_index store_revision)
 {
     CHECK(report->cluster != 0);
     if (report->cluster != all->cluster)

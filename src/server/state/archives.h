@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "raft/raft.h"
 #include "server/service/condition.h"
 #include "server/service/service_types.h"
@@ -40,8 +41,8 @@ void archives_expire(struct archives *all, uint64_t cluster, raft_time now);
 
 /* Returns ERR_INVALID if the report is about another cluster, and ERR_NO_SPACE if ARCHIVES_MAX
  * other archives are being reported. */
-int archives_record(struct archives *all, const struct archive_report *report, raft_time now,
-                    raft_index store_revision);
+enum err archives_record(struct archives *all, const struct archive_report *report, raft_time now,
+                         raft_index store_revision);
 
 /* Returns the number of archives in `out`. */
 unsigned archives_status(const struct archives *all, raft_time now, struct service_archive out[ARCHIVES_MAX]);

@@ -169,7 +169,7 @@ static struct why explain_quarantine(const struct shared *s)
 {
     struct why why;
 
-    why_set(&why, 0, "the store is quarantined: %s", integrity_public_reason(s).text);
+    why_printf(&why, "the store is quarantined: %s", integrity_public_reason(s).text);
     return why;
 }
 
@@ -177,7 +177,7 @@ static struct why explain_stall(const struct shared *s)
 {
     struct why why;
 
-    why_set(&why, 0, "stalled: %s", s->stall.reason);
+    why_printf(&why, "stalled: %s", s->stall.reason);
     return why;
 }
 
@@ -185,10 +185,10 @@ static struct why explain_old_cluster(const struct shared *s)
 {
     struct why why;
 
-    why_set(&why, 0,
-            "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
-            "the members with this version to upgrade the format",
-            s->store.published_format);
+    why_printf(&why,
+               "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
+               "the members with this version to upgrade the format",
+               s->store.published_format);
     return why;
 }
 
@@ -198,10 +198,10 @@ static struct why explain_snapshot(const struct shared *s)
     struct why why;
 
     if (in->state == SNAPSHOT_LOADING)
-        why_set(&why, 0, "it is loading a snapshot of %" PRIu64 " bytes", in->id.size);
+        why_printf(&why, "it is loading a snapshot of %" PRIu64 " bytes", in->id.size);
     else
-        why_set(&why, 0, "it has received %" PRIu64 " of %" PRIu64 " bytes of the snapshot that it needs", in->have,
-                in->id.size);
+        why_printf(&why, "it has received %" PRIu64 " of %" PRIu64 " bytes of the snapshot that it needs", in->have,
+                   in->id.size);
     return why;
 }
 
@@ -209,7 +209,7 @@ static struct why explain_lag(const struct shared *s)
 {
     struct why why;
 
-    why_set(&why, 0, "committed entries are still to be applied: applied=%" PRIu64, raft_applied_index(s->raft));
+    why_printf(&why, "committed entries are still to be applied: applied=%" PRIu64, raft_applied_index(s->raft));
     return why;
 }
 
@@ -217,7 +217,7 @@ static struct why explain_old_format(const struct shared *s)
 {
     struct why why;
 
-    why_set(&why, 0, "the store has format %u, and a format upgrade is about to start", s->store.published_format);
+    why_printf(&why, "the store has format %u, and a format upgrade is about to start", s->store.published_format);
     return why;
 }
 
@@ -451,7 +451,7 @@ static void explain(const struct reason *reason, const struct shared *s, struct 
     if (reason->explain != NULL)
         *why = reason->explain(s);
     else
-        why_set(why, 0, "%s", advice(reason->message));
+        why_printf(why, "%s", advice(reason->message));
 }
 
 enum service_code availability_explain(const struct shared *s, enum service_use use, raft_time now, struct why *why)

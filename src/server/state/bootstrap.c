@@ -78,15 +78,16 @@ struct why bootstrap_explain(const struct shared *s)
     struct why why = {};
 
     if (s->self.is_taking_over) {
-        why_set(&why, 0,
-                "this member has imported etcd's data, and serves no keys until %u voters have it (now: %u); check the "
-                "logs of the others, and see raftd-migration(7), MIGRATING FROM ETCD",
-                quorum(&s->membership.latest), count_copies(s));
+        why_printf(
+            &why,
+            "this member has imported etcd's data, and serves no keys until %u voters have it (now: %u); check the "
+            "logs of the others, and see raftd-migration(7), MIGRATING FROM ETCD",
+            quorum(&s->membership.latest), count_copies(s));
         return why;
     }
-    why_set(&why, 0,
-            "the new cluster serves no keys until %u members in %s have joined and most have caught up (joined: "
-            "%u); check the logs of the others, and start them again",
-            s->self.bootstrap_size, advice("-cluster"), count_joined(&s->membership.latest));
+    why_printf(&why,
+               "the new cluster serves no keys until %u members in %s have joined and most have caught up (joined: "
+               "%u); check the logs of the others, and start them again",
+               s->self.bootstrap_size, advice("-cluster"), count_joined(&s->membership.latest));
     return why;
 }

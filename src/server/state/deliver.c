@@ -14,7 +14,7 @@
 #include "server/state/space.h"
 
 [[gnu::format(printf, 4, 5)]]
-static int refuse(struct shared *s, enum refusal_reason reason, struct refusal *out, const char *format, ...)
+static enum err refuse(struct shared *s, enum refusal_reason reason, struct refusal *out, const char *format, ...)
 {
     va_list args;
 
@@ -38,12 +38,12 @@ static bool was_removed(const struct shared *s, const struct hello *h)
     return h->config_index < raft_status(s->raft).config_committed_index;
 }
 
-static int refuse_removed(struct shared *s, const struct hello *h, struct refusal *out)
+static enum err refuse_removed(struct shared *s, const struct hello *h, struct refusal *out)
 {
     return refuse(s, REFUSAL_NOT_A_MEMBER, out, "member %llu is not in the configuration", (unsigned long long)h->from);
 }
 
-static int refuse_old_copy(struct shared *s, const struct hello *h, struct refusal *out)
+static enum err refuse_old_copy(struct shared *s, const struct hello *h, struct refusal *out)
 {
     return refuse(s, REFUSAL_OLD_COPY, out,
                   "member %s runs on an older copy of its DATADIR, which lacks acknowledged writes", h->name);
@@ -86,7 +86,7 @@ static uint16_t least_version(const struct shared *s)
     return format_upgrade_min_protocol(s->format_upgrade.format);
 }
 
-int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
+enum err deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
 {
     uint16_t version = MIN(h->version_max, PROTOCOL_VERSION_MAX);
 
@@ -226,8 +226,8 @@ static bool expects_this_address(const struct raft_message *m)
     return m->type == RAFT_REQUEST_VOTE || m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_SNAPSHOT;
 }
 
-int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
-                    struct refusal *refusal)
+enum err deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
+                         struct refusal *refusal)
 {
     struct raft_message *m = &in->message;
     const struct raft_message for_core = revision_bump_translate(s, m);

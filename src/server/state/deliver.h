@@ -6,6 +6,7 @@
 #ifndef SERVER_STATE_DELIVER_H
 #define SERVER_STATE_DELIVER_H
 
+#include "base/err.h"
 #include "server/state/shared.h"
 #include "wire/frame.h"
 #include "wire/message.h"
@@ -13,14 +14,14 @@
 /* Decides whether to accept the server that has sent the hello `h`. Returns 0 and fills in
  * *welcome, or returns ERR_REFUSED and fills in *refusal. The caller sends that struct as the
  * response. */
-int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal);
+enum err deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal);
 
 /* Handles one decoded message on the connection that began with the hello `h`. Entries that the
  * core accepts are moved out of *in. Returns ERR_REFUSED if the sender has been removed from the
  * cluster; the caller then sends *refusal and closes the connection. Returns ERR_MALFORMED if the
  * message and `h` name different senders; the caller then closes the connection. */
-int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
-                    struct refusal *refusal);
+enum err deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
+                         struct refusal *refusal);
 
 /* Records that the server `from` is alive, although its Raft messages may be delayed
  * (raft_contact). Call it on receiving an incomplete frame or a bulk frame (deliver_is_bulk). */

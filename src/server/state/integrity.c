@@ -338,7 +338,7 @@ static void take_report(const struct integrity *g, const struct hash_report *r, 
         compare(g, r, o);
 }
 
-int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r)
+enum err integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r)
 {
     struct peer *p = peer_slot(s, r->from);
 
@@ -355,7 +355,7 @@ int integrity_reported(struct shared *s, const struct hello *h, const struct has
     return 0;
 }
 
-int integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v)
+enum err integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v)
 {
     char reason[KV_REASON_MAX];
     uint64_t hash = 0;

@@ -23,6 +23,7 @@
 #ifndef SERVER_STATE_INTEGRITY_H
 #define SERVER_STATE_INTEGRITY_H
 
+#include "base/err.h"
 #include "server/service/service_types.h"
 #include "server/state/limits.h"
 #include "store/kv/kv_store.h"
@@ -131,8 +132,8 @@ raft_time integrity_due(const struct shared *s, const struct peer *p);
 bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_type *type, struct bytes *frame);
 /* These functions handle a hash report and a mismatch notice from the peer whose handshake is `h`.
  * They return ERR_MALFORMED if the message names a different sender than `h`. */
-int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r);
-int integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v);
+enum err integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r);
+enum err integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v);
 /* Returns whether the leader must send `p` a snapshot because `p` has quarantined its store. */
 bool integrity_needs_snapshot(const struct shared *s, const struct peer *p);
 

@@ -25,7 +25,7 @@ bool shared_has_other_voter(const struct shared *s)
     return member_voters(&s->membership.latest) > (self != NULL && self->role == RAFT_VOTER ? 1u : 0u);
 }
 
-void shared_fail_for(struct shared *s, int err, const struct why *why)
+void shared_fail_for(struct shared *s, enum err err, const struct why *why)
 {
     if (s->lifecycle.failure != 0)
         return;
@@ -34,11 +34,11 @@ void shared_fail_for(struct shared *s, int err, const struct why *why)
     requests_give_up(s);
 }
 
-void shared_fail(struct shared *s, int err, const char *what)
+void shared_fail(struct shared *s, enum err err, const char *what)
 {
     struct why why;
 
-    why_set(&why, err, "%s: %s", what, err_text(err));
+    why_printf(&why, "%s: %s", what, err_text(err));
     shared_fail_for(s, err, &why);
 }
 

@@ -108,7 +108,7 @@ struct shared {
         bool removed;
         /* The error with which the log or the store has failed, or 0. After a failure, the main
          * thread exits with status 1. */
-        int failure;
+        enum err failure;
         struct why failure_why;
         /* True if the member has failed because its data is an old copy: a peer has shown that this
          * member lacks entries which this member once acknowledged. Written by the threads that
@@ -338,9 +338,9 @@ bool shared_scan_waits(const struct shared *s);
 bool shared_expects_scan(const struct shared *s);
 /* Marks the member as failed, and ends the waiting requests with UNKNOWN. Only the first failure is
  * recorded. */
-void shared_fail(struct shared *s, int err, const char *what);
+void shared_fail(struct shared *s, enum err err, const char *what);
 /* Works like shared_fail, but takes the complete message. */
-void shared_fail_for(struct shared *s, int err, const struct why *why);
+void shared_fail_for(struct shared *s, enum err err, const struct why *why);
 
 static inline bool shared_authenticates_peers(const struct shared *s)
 {

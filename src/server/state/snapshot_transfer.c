@@ -223,7 +223,7 @@ static raft_time pause_after_chunk(const struct shared *s, raft_time now, raft_t
 }
 
 void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer *p, const struct chunk *c, size_t size,
-                   int err)
+                   enum err err)
 {
     struct snapshot_out *t = &p->out;
 
@@ -238,7 +238,7 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
     }
 }
 
-int snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a)
+enum err snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a)
 {
     struct peer *p = peer_slot(s, a->from);
     struct snapshot_out *t = p != NULL ? &p->out : NULL;
@@ -280,7 +280,7 @@ static void owe_response(struct shared *s, raft_id to)
     p->response_owed = true;
 }
 
-void snapshot_resumed(struct shared *s, uint64_t good, int err)
+void snapshot_resumed(struct shared *s, uint64_t good, enum err err)
 {
     struct snapshot_in *t = &s->snapshot.incoming;
 
@@ -378,13 +378,13 @@ int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *
     return SNAPSHOT_WRITE;
 }
 
-void snapshot_wrote(struct shared *s, const struct chunk *c, int err)
+void snapshot_wrote(struct shared *s, const struct chunk *c, enum err err)
 {
     struct snapshot_in *t = &s->snapshot.incoming;
 
     CHECK(t->writing);
     t->writing = false;
-    switch (err) {
+    switch ((int)err) {
     case 0:
         t->have = c->offset + c->bytes.size;
         if (t->have == t->id.size || (BROKEN(HALF_MAP) && t->have >= t->id.size / 2))

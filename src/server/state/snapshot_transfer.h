@@ -17,6 +17,7 @@
 #ifndef SERVER_STATE_SNAPSHOT_TRANSFER_H
 #define SERVER_STATE_SNAPSHOT_TRANSFER_H
 
+#include "base/err.h"
 #include "raft/raft.h"
 #include "wire/frame.h"
 #include "wire/snapshot_transfer.h"
@@ -34,7 +35,7 @@ struct dump {
     raft_time offer_at;
     raft_time check_at; /* when to check whether the file is still needed */
     raft_time retry_at; /* when to retry after a failure; 0 means now */
-    int failure;        /* the error of the last attempt to write the file, or 0 */
+    enum err failure;   /* the error of the last attempt to write the file, or 0 */
     uint64_t required;  /* the free disk space that the file needs, if `failure` is ERR_NO_SPACE */
     /* The size of the store's published keys, values and history when the file was written. */
     uint64_t store_bytes;
@@ -133,16 +134,16 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p);
 bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk *c, size_t *size);
 /* Records the result of sending a chunk: `err` is 0 on success, and sending took `took` ms. */
 void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer *p, const struct chunk *c, size_t size,
-                   int err);
+                   enum err err);
 /* Handles the peer's response to a chunk. Returns ERR_MALFORMED if the response names a different
  * sender than the connection's handshake `h`. */
-int snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a);
+enum err snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a);
 
 /* ---- the receiving side ---- */
 
 /* Records the result of verifying a file in the state SNAPSHOT_LEFT. If `err` is 0, the first
  * `good` bytes are valid. */
-void snapshot_resumed(struct shared *s, uint64_t good, int err);
+void snapshot_resumed(struct shared *s, uint64_t good, enum err err);
 /* Returns whether the incoming snapshot should replace the store: the snapshot is newer than the
  * store, or it is equally new and the store is quarantined. */
 bool snapshot_replaces_store(const struct shared *s, const struct raft_status *status);
@@ -157,7 +158,7 @@ uint64_t snapshot_rejected_size(const struct shared *s);
  * `h`. */
 #define SNAPSHOT_WRITE 1
 int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c);
-void snapshot_wrote(struct shared *s, const struct chunk *c, int err);
+void snapshot_wrote(struct shared *s, const struct chunk *c, enum err err);
 /* Returns whether an incoming snapshot is ready for the applier. */
 bool snapshot_has_come(const struct shared *s);
 

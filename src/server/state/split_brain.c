@@ -190,23 +190,23 @@ static void explain_fenced(const struct shared *s, struct why *out)
     const struct foreign_call *c = &s->split_brain.cause;
 
     if (c->from[0] == '\0')
-        why_set(out, 0,
-                FENCED "a member of an existing cluster, and serves no keys; to rejoin, or to keep its data, " MANUAL);
+        why_printf(out, FENCED
+                   "a member of an existing cluster, and serves no keys; to rejoin, or to keep its data, " MANUAL);
     else if (c->is_etcd)
-        why_set(out, 0, FENCED "a member of the etcd cluster at %s, and serves no keys; " NO_MIXED_CLUSTER, c->from);
+        why_printf(out, FENCED "a member of the etcd cluster at %s, and serves no keys; " NO_MIXED_CLUSTER, c->from);
     else if (s->self.etcd.names_etcd_flags)
-        why_set(out, 0,
-                FENCED
-                "a member of the cluster at %s, and serves no keys; to rejoin, stop it, move --data-dir away, run "
-                "etcdctl member remove %llx and member add on that cluster, and start it with the settings "
-                "that member add prints; " MANUAL,
-                c->from, (unsigned long long)c->member);
+        why_printf(out,
+                   FENCED
+                   "a member of the cluster at %s, and serves no keys; to rejoin, stop it, move --data-dir away, run "
+                   "etcdctl member remove %llx and member add on that cluster, and start it with the settings "
+                   "that member add prints; " MANUAL,
+                   c->from, (unsigned long long)c->member);
     else
-        why_set(out, 0,
-                FENCED
-                "a member of an existing cluster, and serves no keys; to rejoin, stop it, move DATADIR away, run "
-                "raftctl -servers %s members replace %llu %s, and start it with -join %s; " MANUAL,
-                c->from, (unsigned long long)c->member, s->self.client, c->from);
+        why_printf(out,
+                   FENCED
+                   "a member of an existing cluster, and serves no keys; to rejoin, stop it, move DATADIR away, run "
+                   "raftctl -servers %s members replace %llu %s, and start it with -join %s; " MANUAL,
+                   c->from, (unsigned long long)c->member, s->self.client, c->from);
 }
 
 #define RESTORED "this member was restored as a separate cluster, and rejects key requests because "
@@ -219,18 +219,18 @@ static void explain_restore(const struct shared *s, struct why *out)
     const char *other = seed != NULL ? seed->address : c->from;
 
     if (is_etcd)
-        why_set(out, 0, RESTORED "%.80s runs etcd; stop all etcd members, and restart this member: " NO_MIXED_CLUSTER,
-                other);
+        why_printf(out, RESTORED "%.80s runs etcd; stop all etcd members, and restart this member: " NO_MIXED_CLUSTER,
+                   other);
     else if (seed != NULL)
-        why_set(out, 0,
-                RESTORED "%.80s is in another cluster; keep the DATADIR of one server, and start the others with a "
-                         "new DATADIR",
-                other);
+        why_printf(out,
+                   RESTORED "%.80s is in another cluster; keep the DATADIR of one server, and start the others with a "
+                            "new DATADIR",
+                   other);
     else
-        why_set(out, 0,
-                RESTORED "the cluster at %.80s has a member at this address; to use the restored data, stop that "
-                         "cluster and restart this member; to rejoin that cluster, " MANUAL,
-                other);
+        why_printf(out,
+                   RESTORED "the cluster at %.80s has a member at this address; to use the restored data, stop that "
+                            "cluster and restart this member; to rejoin that cluster, " MANUAL,
+                   other);
 }
 
 struct why split_brain_explain(const struct shared *s)

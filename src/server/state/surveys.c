@@ -129,11 +129,11 @@ void surveys_miss(struct shared *s, unsigned slot, uint64_t number)
     settle(&s->surveys, slot, number, SURVEY_UNREACHABLE, view_of(NULL, 0));
 }
 
-int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload)
+enum err surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload)
 {
     struct survey_frame frame;
     unsigned slot = 0;
-    const int err = survey_frame_decode(payload, &frame);
+    const enum err err = survey_frame_decode(payload, &frame);
 
     if (err != 0)
         return err;

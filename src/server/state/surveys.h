@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "wire/frame.h"
 #include "wire/survey.h"
@@ -74,7 +75,7 @@ uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *ty
 void surveys_miss(struct shared *s, unsigned slot, uint64_t number);
 /* Handles a received frame, and returns ERR_MALFORMED if it is invalid. A frame from a non-member
  * is dropped. */
-int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload);
+enum err surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload);
 void surveys_clear_slot(struct shared *s, unsigned slot);
 
 #endif

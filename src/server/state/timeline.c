@@ -88,8 +88,8 @@ void timeline_init(struct shared *s, raft_time now, const struct members *applie
     s->timeline.vacancy = TIMELINE_START;
     s->timeline.applied = *applied;
     s->timeline.old_index = s->membership.latest_index;
-    why_set(&add(s, now, GROUP_MEMBERSHIP, "started", s->self.name)->message, 0, "%s started; version " PACKAGE_VERSION,
-            s->self.name);
+    why_printf(&add(s, now, GROUP_MEMBERSHIP, "started", s->self.name)->message, "%s started; version " PACKAGE_VERSION,
+               s->self.name);
 }
 
 void timeline_clear(struct timeline *t)
@@ -136,10 +136,10 @@ static void gain_leader(struct shared *s, raft_time now, const struct raft_event
     if (has_won) {
         const bool had_resigned = t->vacancy == TIMELINE_NO_QUORUM || t->vacancy == TIMELINE_DISK_HUNG;
 
-        why_set(&e->message, 0, "%s was elected leader%s", e->member, had_resigned ? " after stepping down" : "");
+        why_printf(&e->message, "%s was elected leader%s", e->member, had_resigned ? " after stepping down" : "");
         append_cause(e, t->vacancy);
     } else {
-        why_set(&e->message, 0, "%s was recognized as leader", e->member);
+        why_printf(&e->message, "%s was recognized as leader", e->member);
     }
     t->leader = core->peer;
     t->leader_term = core->term;
@@ -160,7 +160,7 @@ static void lose_leader(struct shared *s, raft_time now, enum timeline_cause cau
     struct service_event *e = add_about(s, now, group, has_led ? "stepped_down" : "leader_lost", t->leader);
 
     e->term = t->leader_term;
-    why_set(&e->message, 0, "%s %s", e->member, has_led ? "stepped down" : "was lost as leader");
+    why_printf(&e->message, "%s %s", e->member, has_led ? "stepped down" : "was lost as leader");
     append_cause(e, cause);
     forget_leader(t, cause);
 }
@@ -220,7 +220,7 @@ void timeline_record_transfer(struct shared *s, raft_time now, enum timeline_cau
     if (is_retry(&s->timeline, cause))
         return;
     e = add_about(s, now, GROUP_TRANSFERS, "transfer_started", raft_transfer_target(s->raft));
-    why_set(&e->message, 0, "%s began a leadership transfer to %s", s->self.name, e->member);
+    why_printf(&e->message, "%s began a leadership transfer to %s", s->self.name, e->member);
     append_cause(e, cause);
 }
 
@@ -239,7 +239,7 @@ static struct service_event *add_change(const struct reconfiguration *r, const c
     struct service_event *e = add(r->s, r->now, GROUP_MEMBERSHIP, type, m->name);
 
     e->index = r->index;
-    why_set(&e->message, 0, "%s %s", m->name, predicate);
+    why_printf(&e->message, "%s %s", m->name, predicate);
     return e;
 }
 

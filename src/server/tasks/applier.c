@@ -69,8 +69,8 @@ struct applier_job {
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
     struct kv_position position; /* of the loaded snapshot */
-    int mirror_err;              /* of auth_mirror_load or _apply, after the step itself worked */
-    int err;
+    enum err mirror_err;         /* of auth_mirror_load or _apply, after the step itself worked */
+    enum err err;
     struct why why; /* of `err`, unless the step is about a snapshot */
     bool of_log;    /* it is about the log, not the store */
 };
@@ -208,11 +208,11 @@ static void applier_take(struct shared *s, raft_time now, void *job)
 
 /* Whether the file is the snapshot that was offered: one that is older than the store must not
  * replace it. */
-static int applier_check_file(const struct applier_job *j)
+static enum err applier_check_file(const struct applier_job *j)
 {
     struct raft_pos pos = {0, 0};
     uint64_t cluster = 0;
-    int err = dump_file_peek(j->c.incoming_path, &cluster, &pos);
+    enum err err = dump_file_peek(j->c.incoming_path, &cluster, &pos);
 
     if (err != 0)
         return err;
@@ -259,8 +259,8 @@ static void applier_apply(struct applier_job *j)
         j->of_log = j->err != 0;
     }
     if (j->of_log) {
-        why_set(&j->why, j->err, "a committed entry cannot be read from the log, at entry %llu or later: %s",
-                (unsigned long long)j->first, err_text(j->err));
+        why_printf(&j->why, "a committed entry cannot be read from the log, at entry %llu or later: %s",
+                   (unsigned long long)j->first, err_text(j->err));
         return;
     }
     if (j->step == APPLIER_BUMP) {
@@ -270,7 +270,7 @@ static void applier_apply(struct applier_job *j)
         j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
     }
     if (j->err != 0) {
-        kv_store_explain(j->c.kv, j->err, &j->why);
+        j->err = kv_store_explain(j->c.kv, j->err, &j->why);
         return;
     }
     if (j->step == APPLIER_APPLY)
@@ -288,7 +288,7 @@ static void applier_commit(struct applier_job *j)
 
     j->err = kv_store_commit(j->c.kv);
     if (j->err != 0)
-        kv_store_explain(j->c.kv, j->err, &j->why);
+        j->err = kv_store_explain(j->c.kv, j->err, &j->why);
     j->commit_us = clock_now_us() - began_us;
 }
 
@@ -542,7 +542,7 @@ static void applier_trimmed(struct shared *s, raft_time now, const struct applie
 static void applier_loaded(struct shared *s, raft_time now, const struct applier_job *j)
 {
     s->snapshot.incoming.state = SNAPSHOT_IDLE;
-    switch (j->err) {
+    switch ((int)j->err) {
     case 0:
         if (j->step != APPLIER_LOAD)
             break;

@@ -45,7 +45,7 @@ struct backup_task_job {
     struct backup_files own;    /* as of the last step that could list them */
     struct backup_name written; /* its serial is 0 if the step has written none */
     bool is_current;            /* the newest has what the store had at `began` */
-    int err;
+    enum err err;
     struct why why;
 };
 
@@ -135,10 +135,10 @@ static const struct backup_name *oldest_of(const struct backup_task_job *j)
     return newest_of(j);
 }
 
-static int list(struct backup_task_job *j)
+static enum err list(struct backup_task_job *j)
 {
     struct backup_files own;
-    const int err = backup_directory_list_own(&j->directory, &own, &j->why);
+    const enum err err = backup_directory_list_own(&j->directory, &own, &j->why);
 
     if (err != 0)
         return err;
@@ -149,9 +149,9 @@ static int list(struct backup_task_job *j)
     return 0;
 }
 
-static int resume(struct backup_task_job *j)
+static enum err resume(struct backup_task_job *j)
 {
-    int err = backup_directory_prepare(&j->directory, &j->why);
+    enum err err = backup_directory_prepare(&j->directory, &j->why);
 
     if (err == 0)
         err = list(j);
@@ -193,7 +193,7 @@ static bool make_room(struct backup_task_job *j, const struct backup_order *orde
     return true;
 }
 
-static int add_backup(struct backup_task_job *j)
+static enum err add_backup(struct backup_task_job *j)
 {
     const struct options *o = j->c.options;
     struct backup_order order = {
@@ -205,7 +205,7 @@ static int add_backup(struct backup_task_job *j)
         .wall_ms = j->began.wall_ms,
     };
     struct backup_name name;
-    int err = backup_directory_add(&j->directory, &order, &name, &j->why);
+    enum err err = backup_directory_add(&j->directory, &order, &name, &j->why);
 
     if (err == ERR_NO_SPACE && make_room(j, &order))
         err = backup_directory_add(&j->directory, &order, &name, &j->why);
@@ -234,10 +234,10 @@ static bool needs_backup(const struct backup_task_job *j)
     return !backup_directory_is_current(&j->directory, newest, j->c.kv, auth_mode_of_options(j->c.options));
 }
 
-static int write_if_needed(struct backup_task_job *j)
+static enum err write_if_needed(struct backup_task_job *j)
 {
     struct kv_position store;
-    int err = backup_directory_prepare(&j->directory, &j->why);
+    enum err err = backup_directory_prepare(&j->directory, &j->why);
 
     if (err == 0)
         err = list(j);
@@ -261,9 +261,9 @@ static int write_if_needed(struct backup_task_job *j)
 }
 
 /* 0: the command has succeeded, or all are sent. ERR_AGAIN: the command runs. */
-static int run_command(struct backup_task_job *j)
+static enum err run_command(struct backup_task_job *j)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (backup_uploader_running(&j->uploader) != 0)
         return backup_uploader_poll(&j->uploader, &j->why);
@@ -318,7 +318,7 @@ static void wake_command(struct backup_schedule *b, raft_time now, const struct 
         b->sending.next_at = MIN(b->sending.next_at, now);
 }
 
-static const char *remedy_for(int err)
+static const char *remedy_for(enum err err)
 {
     if (err == ERR_NO_SPACE)
         return advice("free space there, or move -backup-dir to a larger, separate disk");

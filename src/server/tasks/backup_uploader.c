@@ -146,9 +146,9 @@ void backup_uploader_add(struct backup_uploader *u, const struct backup_name *na
 
 /* ---- the command ---- */
 
-int backup_uploader_start(struct backup_uploader *u, const struct backup_files *own, struct why *why)
+enum err backup_uploader_start(struct backup_uploader *u, const struct backup_files *own, struct why *why)
 {
-    int err = 0;
+    enum err err = 0;
 
     CHECK(u->command.pid == 0);
     review_destination(u); /* or else this upload could be attributed to the old one */
@@ -165,10 +165,10 @@ int backup_uploader_start(struct backup_uploader *u, const struct backup_files *
     return ERR_AGAIN;
 }
 
-int backup_uploader_poll(struct backup_uploader *u, struct why *why)
+enum err backup_uploader_poll(struct backup_uploader *u, struct why *why)
 {
     const struct backup_name *name = &u->sending->name;
-    const int err = backup_command_poll(&u->command, why);
+    const enum err err = backup_command_poll(&u->command, why);
 
     if (err == ERR_AGAIN)
         return err;

@@ -8,6 +8,7 @@
 #define SERVER_TASKS_BACKUP_UPLOADER_H
 
 #include "base/backup_command.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "server/state/backup_schedule.h"
 #include "server/tasks/backup_queue.h"
@@ -49,9 +50,9 @@ void backup_uploader_add(struct backup_uploader *u, const struct backup_name *na
 
 /* Starts the command for the next file of `own`. Returns 0 if all are uploaded, and ERR_AGAIN if
  * the command runs. */
-int backup_uploader_start(struct backup_uploader *u, const struct backup_files *own, struct why *why);
+enum err backup_uploader_start(struct backup_uploader *u, const struct backup_files *own, struct why *why);
 /* Returns ERR_AGAIN while the command runs, and then its result. */
-int backup_uploader_poll(struct backup_uploader *u, struct why *why);
+enum err backup_uploader_poll(struct backup_uploader *u, struct why *why);
 
 bool backup_uploader_has_command(const struct backup_uploader *u);
 /* Returns the serial number of the file for which the command is running, or 0. */

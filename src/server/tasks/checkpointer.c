@@ -8,7 +8,7 @@
 
 struct checkpointer_job {
     struct task_context c;
-    int err;
+    enum err err;
 };
 
 static raft_time checkpointer_due(const struct shared *s, unsigned)

@@ -37,7 +37,7 @@ struct expirer_job {
     struct bytes from;  /* the key at which it goes on, or the lease after which */
     bool among_leases;  /* it has found all keys */
     struct bytes found; /* by this round, as records without values */
-    int err;
+    enum err err;
     struct bytes steps;    /* deletions that are not proposed yet */
     unsigned max;          /* of them in the next piece */
     struct piece piece;    /* that the entry has */
@@ -178,10 +178,10 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
 }
 
 /* The next key with a time to live, and after these the leases. */
-static int find_next(struct expirer_job *j, struct kv_read_txn *t, struct record *out)
+static enum err find_next(struct expirer_job *j, struct kv_read_txn *t, struct record *out)
 {
     if (!j->among_leases) {
-        int err = kv_read_txn_find_ttl(t, bytes_view(&j->from), out);
+        enum err err = kv_read_txn_find_ttl(t, bytes_view(&j->from), out);
 
         if (err != ERR_NOT_FOUND)
             return err;
@@ -193,10 +193,10 @@ static int find_next(struct expirer_job *j, struct kv_read_txn *t, struct record
 
 /* Lists the next records with a time to live. ERR_NOT_FOUND at the end. ERR_CORRUPT: the next
  * search goes on after the corrupt record. */
-static int search(struct expirer_job *j)
+static enum err search(struct expirer_job *j)
 {
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(j->c.kv, &t);
+    enum err err = kv_read_txn_open(j->c.kv, &t);
 
     for (unsigned i = 0; err == 0 && i < EXPIRER_KEYS_MAX; i++) {
         struct record r = {};

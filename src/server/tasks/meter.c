@@ -31,11 +31,11 @@ static void meter_take(struct shared *s, raft_time now, void *job)
     j->wanted = quotas_advance(s, now);
 }
 
-static int add_up(struct kv_range *range, uint64_t *out)
+static enum err add_up(struct kv_range *range, uint64_t *out)
 {
     struct record r;
     uint64_t bytes = 0;
-    int err = 0;
+    enum err err = 0;
 
     kv_range_mark(range);
     while ((err = kv_range_skim(range, &r)) == 0)
@@ -46,14 +46,14 @@ static int add_up(struct kv_range *range, uint64_t *out)
     return 0;
 }
 
-static int measure(const struct task_context *c, struct view prefix, uint64_t *out)
+static enum err measure(const struct task_context *c, struct view prefix, uint64_t *out)
 {
     uint8_t end[COMMAND_KEY_MAX];
     struct kv_range_query query = {.keys = {prefix, txn_prefix_end(prefix, end)}};
     struct budget budget = budget_unlimited();
     struct kv_read_txn *t = NULL;
     struct kv_range *range = NULL;
-    int err = kv_read_txn_open(c->kv, &t);
+    enum err err = kv_read_txn_open(c->kv, &t);
 
     if (err != 0)
         return err;

@@ -42,7 +42,7 @@ struct recorder {
     atomic_bool written;             /* the block that was taken */
     bool wants_state;
     uint64_t left_out;        /* inputs, while `current` is NULL */
-    int err;                  /* the file's last error; 0: none */
+    enum err err;             /* the file's last error; 0: none */
     raft_time poll_at;        /* when `current` is written, or a failed file is tried again */
     raft_index members_index; /* the configuration whose members a block had last */
     struct bytes members;
@@ -71,11 +71,11 @@ static bool is_recording(int fd)
 }
 
 /* Opens f->path.text and locks it. */
-static int open_own(struct recording_file *f, struct why *why)
+static enum err open_own(struct recording_file *f, struct why *why)
 {
     struct stat st = {};
     int fd = open(f->path.text, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0 || fstat(fd, &st) != 0)
         err = why_set(why, err_from_errno(errno), "%s cannot be written: %s", f->path.text, strerror(errno));
@@ -96,10 +96,10 @@ static int open_own(struct recording_file *f, struct why *why)
 }
 
 /* A new file begins only with a state. After an error the file is unchanged. */
-static int write_block(struct recording_file *f, struct recording_block *b)
+static enum err write_block(struct recording_file *f, struct recording_block *b)
 {
     const struct view block = recording_end(b);
-    int err = f->fd < 0 ? open_own(f, NULL) : 0;
+    enum err err = f->fd < 0 ? open_own(f, NULL) : 0;
 
     if (err == 0 && b->has_state && f->size >= f->max) {
         if (rename(f->path.text, path_add(f->path.text, RECORDING_OLDER).text) != 0)
@@ -196,7 +196,7 @@ struct recorder_job {
     struct task_context c;
     struct recorder *recorder;
     struct recording_block *block; /* NULL: nothing to write */
-    int err;
+    enum err err;
 };
 
 static raft_time recorder_due(const struct shared *s, unsigned)
@@ -233,7 +233,7 @@ static void recorder_work(void *job)
 }
 
 /* The other block, filled meanwhile, is dropped too: its inputs follow the lost ones. */
-static void note_error(struct recorder *c, raft_time now, int err)
+static void note_error(struct recorder *c, raft_time now, enum err err)
 {
     if (c->err == 0)
         log_warn("recording paused: file=%s error=\"%s\"", c->file.path.text, err_text(err));
@@ -299,10 +299,10 @@ static void on_abort(int number)
     (void)raise(number);
 }
 
-int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why)
+enum err recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why)
 {
     struct recorder *c = xcalloc(1, sizeof *c);
-    int err = 0;
+    enum err err = 0;
 
     c->file.fd = -1;
     c->file.max = max_bytes / 2;

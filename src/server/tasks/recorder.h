@@ -21,7 +21,7 @@ struct shared;
  * appends the inputs to the file. The file is rotated, and the current and the previous file
  * together take about `max_bytes`. A full disk is not an error. Returns ERR_LOCKED if another
  * process is writing to the file, and ERR_EXISTS if the file is not a recording. */
-int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why);
+enum err recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why);
 /* Writes the remaining inputs. Call it after the threads of `s` have ended. It has no effect if
  * nothing was recorded. */
 void recorder_close(struct shared *s);

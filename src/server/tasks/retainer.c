@@ -29,7 +29,7 @@ struct retainer_job {
     bool wants_top_writer, has_top_writer;
     struct history_top_writer top_writer;
     struct entry *entry;
-    int err;
+    enum err err;
 };
 
 static void retainer_clear(void *job)
@@ -126,10 +126,10 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
 
 /* A compact revision that leaves at most `bytes`. The slack costs no revision that reaches into
  * it. */
-static int compact_revision_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+static enum err compact_revision_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     struct history_revision overhang;
-    int err = kv_history_compact_revision_for_size(t, bytes, out);
+    enum err err = kv_history_compact_revision_for_size(t, bytes, out);
 
     if (err != 0 || kv_read_txn_metadata(t)->kept.bytes <= bytes)
         return err;
@@ -147,13 +147,13 @@ static bool is_recent(const struct retainer_job *j, uint64_t time_ms)
 
 /* The oldest recent revision that is oversize; ERR_NOT_FOUND: there is none. Such a one
  * lies across a multiple of the size, counted from the history's end. */
-static int find_oversize(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
+static enum err find_oversize(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
 {
     const uint64_t size = j->oversize;
 
     for (uint64_t sizes = (kv_read_txn_metadata(t)->kept.bytes - 1) / size; sizes > 0; sizes--) {
         struct history_revision overhang;
-        int err = kv_history_overhang(t, sizes * size, &overhang);
+        enum err err = kv_history_overhang(t, sizes * size, &overhang);
 
         if (err != 0)
             return err;
@@ -165,9 +165,9 @@ static int find_oversize(const struct retainer_job *j, struct kv_read_txn *t, ra
     return ERR_NOT_FOUND;
 }
 
-static int compact_revision_for_size(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
+static enum err compact_revision_for_size(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (kv_read_txn_metadata(t)->kept.bytes <= j->size.bytes)
         return 0;
@@ -175,10 +175,10 @@ static int compact_revision_for_size(const struct retainer_job *j, struct kv_rea
     return err == ERR_NOT_FOUND ? compact_revision_within(t, j->size.bytes, out) : err;
 }
 
-static int choose_compact_revision(struct retainer_job *j, struct kv_read_txn *t)
+static enum err choose_compact_revision(struct retainer_job *j, struct kv_read_txn *t)
 {
     raft_index by_time = 0, by_size = 0, by_space = 0;
-    int err = compact_revision_within(t, j->capacity.bytes, &by_space);
+    enum err err = compact_revision_within(t, j->capacity.bytes, &by_space);
 
     if (err == 0)
         err = compact_revision_for_size(j, t, &by_size);
@@ -198,10 +198,10 @@ static int choose_compact_revision(struct retainer_job *j, struct kv_read_txn *t
     return 0;
 }
 
-static int look(struct retainer_job *j)
+static enum err look(struct retainer_job *j)
 {
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(j->c.kv, &t);
+    enum err err = kv_read_txn_open(j->c.kv, &t);
 
     /* The format upgrade may be applied, but not published yet. */
     if (err == 0 && metadata_has_history(kv_read_txn_metadata(t)))

@@ -30,7 +30,7 @@ struct scrubber_job {
     struct kv_page_pass pages;
     struct kv_history_pass history;
     unsigned looked;
-    int err;
+    enum err err;
 };
 
 static void scrubber_init(void *job)
@@ -65,7 +65,7 @@ static void scrubber_take(struct shared *s, raft_time, void *job)
     j->step = g->quarantined ? SCRUBBER_MARK : SCRUBBER_SCRUB;
 }
 
-static int scrub_part(struct scrubber_job *j, unsigned *looked)
+static enum err scrub_part(struct scrubber_job *j, unsigned *looked)
 {
     switch (j->part) {
     case PART_PAGES:
@@ -83,12 +83,12 @@ static int scrub_part(struct scrubber_job *j, unsigned *looked)
 }
 
 /* At the end of a part it goes on with the next. ERR_NOT_FOUND: the pass is over. */
-static int scrub(struct scrubber_job *j)
+static enum err scrub(struct scrubber_job *j)
 {
     j->looked = 0;
     for (;;) {
         unsigned looked = 0;
-        const int err = scrub_part(j, &looked);
+        const enum err err = scrub_part(j, &looked);
 
         j->looked += looked;
         if (err != ERR_NOT_FOUND || j->part == PART_HISTORY)

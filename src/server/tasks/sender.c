@@ -81,7 +81,7 @@ struct sender_job {
     raft_time began;
     raft_time round_trip_due;
     struct round_trip round_trip; /* that is still to be counted; zeros: none */
-    int dump_err;                 /* of the snapshot file, for which the peer is not to blame */
+    enum err dump_err;            /* of the snapshot file, for which the peer is not to blame */
     int err;
 };
 
@@ -410,17 +410,18 @@ static int send_now(struct sender_job *j)
 }
 
 /* Sends what send_now, which returned `err`, has left. */
-static int send_rest(struct sender_job *j, int err)
+static enum err send_rest(struct sender_job *j, enum err err)
 {
     return err == LINK_UNSENT ? link_send_rest(j->link, (int)j->c.election_ms, &j->refusal) : err;
 }
 
 /* Opens the link unless it is open, and tells about this member. */
-static int open_link(struct sender_job *j)
+static enum err open_link(struct sender_job *j)
 {
     struct bytes about = {.limit = SEND_HEAD_BYTES_MAX};
     struct address address;
-    int err = 0, timeout_ms = (int)j->c.election_ms;
+    int timeout_ms = (int)j->c.election_ms;
+    enum err err = 0;
 
     CHECK(address_parse(j->address, &address) == 0);
     j->about_owed = false;
@@ -439,7 +440,7 @@ static int open_link(struct sender_job *j)
     return err;
 }
 
-static int send_on_link(struct sender_job *j)
+static enum err send_on_link(struct sender_job *j)
 {
     if (!link_is_open(j->link))
         return ERR_CLOSED;
@@ -450,9 +451,9 @@ static int send_on_link(struct sender_job *j)
 
 /* The peer closes a link that was idle for long, and so does its restart: then a new one is opened
  * at once. The message may arrive twice, which the core expects. */
-static int send_frame(struct sender_job *j)
+static enum err send_frame(struct sender_job *j)
 {
-    int err = j->about_owed ? open_link(j) : 0;
+    enum err err = j->about_owed ? open_link(j) : 0;
 
     if (err == 0)
         err = send_on_link(j);
@@ -464,9 +465,9 @@ static int send_frame(struct sender_job *j)
 
 /* A piece is never sent again, since a write must not be made twice. So the link is checked first:
  * that to a new leader has been idle, and the peer may have closed it or restarted. */
-static int send_forwarded(struct sender_job *j)
+static enum err send_forwarded(struct sender_job *j)
 {
-    int err = link_is_open(j->link) ? link_check(j->link, &j->refusal) : ERR_CLOSED;
+    enum err err = link_is_open(j->link) ? link_check(j->link, &j->refusal) : ERR_CLOSED;
 
     if (err == ERR_CLOSED)
         err = open_link(j);
@@ -483,11 +484,11 @@ static int send_forwarded(struct sender_job *j)
     return err;
 }
 
-static int send_piece(struct sender_job *j)
+static enum err send_piece(struct sender_job *j)
 {
     struct long_entry *l = &j->long_entry;
     struct iovec parts[] = {{j->frame.data, j->frame.size}, {l->entry->bytes + j->pieces.bytes, j->bytes}};
-    int err = link_is_open(j->link) ? 0 : open_link(j);
+    enum err err = link_is_open(j->link) ? 0 : open_link(j);
 
     if (err == 0)
         err = send_rest(j, link_send_now(j->link, FRAME_ENTRY_PIECE, parts, 2, &j->refusal));
@@ -497,11 +498,11 @@ static int send_piece(struct sender_job *j)
 }
 
 /* Appends the chunk's bytes to the frame. ERR_NOT_FOUND: the file is another snapshot's by now. */
-static int read_chunk(struct sender_job *j)
+static enum err read_chunk(struct sender_job *j)
 {
     struct dump_file *f = dump_file_new(j->c.dump_path);
     struct dump_id id;
-    int err = dump_file_open(f, &id);
+    enum err err = dump_file_open(f, &id);
 
     if (err == 0 && !dump_id_equal(&id, &j->chunk.dump))
         err = ERR_NOT_FOUND;

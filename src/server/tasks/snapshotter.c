@@ -38,7 +38,7 @@ struct snapshotter_job {
     uint64_t good; /* intact bytes of an incoming snapshot */
     bool looks;    /* the free space is checked */
     struct kv_space space;
-    int err;
+    enum err err;
 };
 
 /* ---- compaction: when, and how far ---- */
@@ -243,7 +243,7 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
 
 /* ---- work and its results ---- */
 
-static int write_snapshot(struct snapshotter_job *j)
+static enum err write_snapshot(struct snapshotter_job *j)
 {
     /* The disk may not have space for both the old file and the new one. */
     (void)dump_file_remove(j->c.dump_path);
@@ -284,7 +284,7 @@ static void snapshotter_work(void *job)
 
 static void snapshotter_synced(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
-    switch (j->err) {
+    switch ((int)j->err) {
     case 0:
         compaction_end(s, now, j->target, j->synced);
         break;

@@ -26,7 +26,7 @@ struct writer_job {
     unsigned format;
     uint64_t log_bytes, log_entries, took_us;
     bool wants_checkpoint;
-    int err;
+    enum err err;
 };
 
 static void writer_clear(void *job)
@@ -121,7 +121,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
         j->err = 0;
     if (BROKEN(IO_ERROR_COUNTS) && j->err == ERR_IO)
         j->err = 0;
-    switch (j->err) {
+    switch ((int)j->err) {
     case 0:
         s->counters.entries_written += j->count;
         s->log.delete_at = j->paced ? now + WRITER_IDLE_MS : 0;

@@ -83,7 +83,7 @@ void dump_file_drop_cache(struct dump_file *f)
         (void)posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);
 }
 
-static int open_with(struct dump_file *f, int flags)
+static enum err open_with(struct dump_file *f, int flags)
 {
     struct stat st;
 
@@ -99,7 +99,7 @@ static int open_with(struct dump_file *f, int flags)
     return 0;
 }
 
-int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
+enum err dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
 {
     return file_read(f->fd, offset, out, size);
 }
@@ -135,10 +135,10 @@ struct reader *dump_stream_reader(FILE *stream)
     return reader_new(from_stream, stream, has_size ? (uint64_t)st.st_size : 0);
 }
 
-static int read_header(struct dump_file *f, uint64_t *cluster, struct raft_pos *pos)
+static enum err read_header(struct dump_file *f, uint64_t *cluster, struct raft_pos *pos)
 {
     struct reader *r = dump_file_reader(f);
-    int err = dump_read_header(r) ? 0 : r->err;
+    enum err err = dump_read_header(r) ? 0 : r->err;
 
     if (err == 0) {
         *cluster = r->header.cluster;
@@ -148,11 +148,11 @@ static int read_header(struct dump_file *f, uint64_t *cluster, struct raft_pos *
     return err;
 }
 
-static int read_id(struct dump_file *f, struct dump_id *id)
+static enum err read_id(struct dump_file *f, struct dump_id *id)
 {
     uint64_t cluster, sum;
     struct raft_pos pos;
-    int err;
+    enum err err;
 
     if (f->size < DUMP_BYTES_MIN)
         return ERR_CORRUPT;
@@ -165,9 +165,9 @@ static int read_id(struct dump_file *f, struct dump_id *id)
     return err;
 }
 
-int dump_file_open(struct dump_file *f, struct dump_id *id)
+enum err dump_file_open(struct dump_file *f, struct dump_id *id)
 {
-    int err = open_with(f, O_RDONLY);
+    enum err err = open_with(f, O_RDONLY);
 
     if (err == 0 && id != NULL)
         err = read_id(f, id);
@@ -176,12 +176,12 @@ int dump_file_open(struct dump_file *f, struct dump_id *id)
     return err;
 }
 
-int dump_file_create(struct dump_file *f)
+enum err dump_file_create(struct dump_file *f)
 {
     return open_with(f, O_RDWR | O_CREAT | O_TRUNC);
 }
 
-int dump_file_create_new(struct dump_file *f)
+enum err dump_file_create_new(struct dump_file *f)
 {
     return open_with(f, O_RDWR | O_CREAT | O_EXCL);
 }
@@ -202,7 +202,7 @@ void dump_file_observe(struct dump_file *f, dump_file_observer *observer, void *
     f->observer_context = context;
 }
 
-int dump_file_create_nameless(struct dump_file *f)
+enum err dump_file_create_nameless(struct dump_file *f)
 {
     dump_file_close(f);
     return file_create_nameless(f->path, &f->fd);
@@ -217,9 +217,9 @@ static bool leaves_reserve(const struct dump_file *f, size_t size)
     return (uint64_t)fs.f_bavail * fs.f_frsize >= size + f->reserve;
 }
 
-int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
+enum err dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 {
-    int err = f->fd >= 0 ? 0 : open_with(f, O_RDWR);
+    enum err err = f->fd >= 0 ? 0 : open_with(f, O_RDWR);
 
     if (err != 0)
         return err;
@@ -244,9 +244,9 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     return 0;
 }
 
-int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)
+enum err dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (cancel != NULL && atomic_load(cancel))
         err = ERR_STOPPED;
@@ -258,14 +258,14 @@ int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool
     return err;
 }
 
-int dump_file_sync(struct dump_file *f)
+enum err dump_file_sync(struct dump_file *f)
 {
     return fdatasync(f->fd) == 0 ? 0 : err_from_errno(errno);
 }
 
-int dump_file_publish(struct dump_file *f, const char *path)
+enum err dump_file_publish(struct dump_file *f, const char *path)
 {
-    int err = dump_file_sync(f);
+    enum err err = dump_file_sync(f);
 
     dump_file_close(f);
     FAILPOINT("dump-synced");
@@ -275,15 +275,15 @@ int dump_file_publish(struct dump_file *f, const char *path)
     return err == 0 ? dir_sync_parent(path) : err;
 }
 
-int dump_file_remove(const char *path)
+enum err dump_file_remove(const char *path)
 {
     return file_remove(path);
 }
 
-int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
+enum err dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 {
     struct dump_file *f = dump_file_new(path);
-    int err = dump_file_open(f, NULL);
+    enum err err = dump_file_open(f, NULL);
 
     if (err == 0)
         err = read_header(f, cluster, pos);
@@ -291,10 +291,10 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     return err;
 }
 
-int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
+enum err dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     struct dump_file *f = dump_file_new(path);
-    int err = dump_file_open(f, NULL);
+    enum err err = dump_file_open(f, NULL);
     struct reader *r = dump_file_reader(f);
     struct history_row row;
     struct record record;

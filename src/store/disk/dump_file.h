@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
+#include "base/err.h"
 #include "wire/reader.h"
 #include "wire/snapshot_transfer.h"
 
@@ -23,9 +24,9 @@ void dump_file_close(struct dump_file *f); /* does nothing if the file is not op
 /* Opens the file for reading. Unless `id` is NULL, *id is filled from the file's header and
  * trailer. The records are not checked. Returns 0, ERR_NOT_FOUND, ERR_CORRUPT, ERR_FORMAT or
  * ERR_IO. */
-int dump_file_open(struct dump_file *f, struct dump_id *id);
+enum err dump_file_open(struct dump_file *f, struct dump_id *id);
 /* Reads all `size` bytes, or returns ERR_CORRUPT or ERR_IO. */
-int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size);
+enum err dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size);
 uint64_t dump_file_size(const struct dump_file *f);  /* 0 if the file is not open */
 int dump_file_descriptor(const struct dump_file *f); /* -1 if the file is not open */
 /* Drops the file's pages that are already on the disk from the kernel's page cache. */
@@ -36,16 +37,16 @@ struct reader *dump_file_reader(struct dump_file *f);
 struct reader *dump_stream_reader(FILE *stream);
 
 /* Creates or truncates the file, and opens it for writing. */
-int dump_file_create(struct dump_file *f);
+enum err dump_file_create(struct dump_file *f);
 /* Creates the file for writing, without following links, so it is safe in a directory that others
  * write to. Returns ERR_EXISTS if the name exists. */
-int dump_file_create_new(struct dump_file *f);
+enum err dump_file_create_new(struct dump_file *f);
 /* Makes writes to this file leave `bytes` bytes of the disk free, instead of DUMP_FILE_RESERVE. */
 void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
 /* Creates an unnamed file in the directory of `path`: no other process sees it, and it disappears
  * when it is closed. A crash during the call can leave an empty PATH.XXXXXX, which datadir_open
  * removes. */
-int dump_file_create_nameless(struct dump_file *f);
+enum err dump_file_create_nameless(struct dump_file *f);
 enum dump_file_pace {
     DUMP_FILE_WAITS, /* the default: each write waits for the disk */
     /* Each write waits only for the previous write. This is faster, but leaves the disk no idle
@@ -65,25 +66,25 @@ void dump_file_observe(struct dump_file *f, dump_file_observer *observer, void *
  *
  * Returns ERR_NO_SPACE if the write would need the last few megabytes of the disk, which are
  * reserved for the log and the store. Such a write can be retried. The other error is ERR_IO. */
-int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
+enum err dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
 /* Writes *bytes at the end of the file like dump_file_write, and empties *bytes. Returns
  * ERR_STOPPED if *cancel is true. */
-int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel);
-int dump_file_sync(struct dump_file *f);
+enum err dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel);
+enum err dump_file_sync(struct dump_file *f);
 /* Syncs and closes the file, and renames it durably to `path`, replacing any older file. */
-int dump_file_publish(struct dump_file *f, const char *path);
+enum err dump_file_publish(struct dump_file *f, const char *path);
 
-int dump_file_remove(const char *path); /* returns 0 if the file does not exist */
+enum err dump_file_remove(const char *path); /* returns 0 if the file does not exist */
 
 /* ---- incomplete snapshots ---- */
 
 /* Reads the cluster id and the log position from the file's header, and ignores the rest of the
  * file. The errors are as for dump_file_open. */
-int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos);
+enum err dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos);
 /* Reads the whole file, and sets *whole to the length of its valid beginning. That part consists of
  * the header and the records, as far as they are complete and in order. It includes the trailer if
  * the trailer is correct. Returns ERR_STOPPED if *cancel becomes true. The other errors are
  * ERR_NOT_FOUND, ERR_FORMAT and ERR_IO. */
-int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole);
+enum err dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole);
 
 #endif

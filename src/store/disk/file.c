@@ -36,19 +36,19 @@ struct path path_parent(const char *path)
     return strlen(path) < PATH_MAX ? path_add(dirname(copy.text), "") : copy;
 }
 
-int file_result(long result)
+enum err file_result(long result)
 {
     return result < 0 ? err_from_errno(errno) : 0;
 }
 
-int file_explain(struct why *why, int err, const char *what, const char *path)
+enum err file_explain(struct why *why, enum err err, const char *what, const char *path)
 {
     if (err == 0)
         return 0;
     return why_set(why, err, "cannot %s %s: %s", what, path, strerror(errno));
 }
 
-int file_failed(struct why *why, const char *what, const char *path)
+enum err file_failed(struct why *why, const char *what, const char *path)
 {
     return file_explain(why, err_from_errno(errno), what, path);
 }
@@ -87,10 +87,10 @@ uint64_t dir_disk_size(const char *path)
     return (uint64_t)fs.f_blocks * fs.f_frsize;
 }
 
-static int open_and_sync(const char *path, int flags)
+static enum err open_and_sync(const char *path, int flags)
 {
     int fd = open(path, flags | O_RDONLY | O_CLOEXEC);
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0)
         return err_from_errno(errno);
@@ -101,7 +101,7 @@ static int open_and_sync(const char *path, int flags)
     return err;
 }
 
-int file_sync(const char *path)
+enum err file_sync(const char *path)
 {
     return open_and_sync(path, O_NONBLOCK); /* a named pipe must not block */
 }
@@ -120,21 +120,21 @@ const char *dir_temporary(void)
     return usual[0];
 }
 
-int dir_sync(const char *path)
+enum err dir_sync(const char *path)
 {
     return open_and_sync(path, O_DIRECTORY);
 }
 
-int dir_sync_parent(const char *path)
+enum err dir_sync_parent(const char *path)
 {
     return dir_sync(path_parent(path).text);
 }
 
-int dir_make_with_parents(const char *path, struct why *why)
+enum err dir_make_with_parents(const char *path, struct why *why)
 {
     char part[PATH_MAX];
     struct stat st;
-    int err = 0;
+    enum err err = 0;
 
     if (stat(path, &st) == 0) {
         if (!S_ISDIR(st.st_mode))
@@ -187,11 +187,11 @@ bool path_is_within(const char *path, const char *directory)
     return inner.text[size] == '\0' || inner.text[size] == '/' || strcmp(outer.text, "/") == 0;
 }
 
-int file_create_nameless(const char *prefix, int *fd)
+enum err file_create_nameless(const char *prefix, int *fd)
 {
     struct path name = path_add(prefix, ".XXXXXX");
     const int made = mkostemp(name.text, O_CLOEXEC);
-    int err = file_result(made);
+    enum err err = file_result(made);
 
     if (err != 0)
         return err;
@@ -208,14 +208,14 @@ static int remove_entry(const char *path, const struct stat *, int, struct FTW *
     return remove(path);
 }
 
-int file_remove_tree(const char *path, struct why *why)
+enum err file_remove_tree(const char *path, struct why *why)
 {
     if (nftw(path, remove_entry, DATADIR_DEPTH_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT)
         return file_failed(why, "remove", path);
     return 0;
 }
 
-int file_remove(const char *path)
+enum err file_remove(const char *path)
 {
     if (unlink(path) != 0 && errno != ENOENT)
         return err_from_errno(errno);
@@ -240,7 +240,7 @@ int file_load(const char *path, void *out, size_t size)
     return n < 0 ? err_from_errno(errno) : (int)done;
 }
 
-int file_finish(int fd, int err)
+enum err file_finish(int fd, enum err err)
 {
     if (err == 0)
         err = file_result(fsync(fd));
@@ -249,7 +249,7 @@ int file_finish(int fd, int err)
     return err;
 }
 
-int file_save(const char *path, const void *data, size_t size)
+enum err file_save(const char *path, const void *data, size_t size)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
@@ -258,10 +258,10 @@ int file_save(const char *path, const void *data, size_t size)
     return file_finish(fd, file_write(fd, 0, data, size));
 }
 
-int file_replace(const char *path, const void *data, size_t size)
+enum err file_replace(const char *path, const void *data, size_t size)
 {
     const struct path draft = path_add(path, ".new");
-    int err = file_save(draft.text, data, size);
+    enum err err = file_save(draft.text, data, size);
 
     if (err == 0)
         err = file_result(rename(draft.text, path));
@@ -273,7 +273,7 @@ int file_replace(const char *path, const void *data, size_t size)
 #ifndef __clang__
 #pragma GCC diagnostic ignored "-Wanalyzer-fd-leak"
 #endif
-int file_redirect(int stream, int fd)
+enum err file_redirect(int stream, int fd)
 {
     if (dup2(fd, stream) < 0)
         return err_from_errno(errno);
@@ -281,7 +281,7 @@ int file_redirect(int stream, int fd)
 }
 #pragma GCC diagnostic pop
 
-int file_read(int fd, uint64_t offset, void *out, size_t size)
+enum err file_read(int fd, uint64_t offset, void *out, size_t size)
 {
     for (size_t done = 0; done < size;) {
         ssize_t n = TEMP_FAILURE_RETRY(pread(fd, (uint8_t *)out + done, size - done, (off_t)(offset + done)));
@@ -293,7 +293,7 @@ int file_read(int fd, uint64_t offset, void *out, size_t size)
     return 0;
 }
 
-int file_write(int fd, uint64_t offset, const void *data, size_t size)
+enum err file_write(int fd, uint64_t offset, const void *data, size_t size)
 {
     for (size_t done = 0; done < size;) {
         ssize_t n = TEMP_FAILURE_RETRY(pwrite(fd, (const uint8_t *)data + done, size - done, (off_t)(offset + done)));
@@ -307,7 +307,7 @@ int file_write(int fd, uint64_t offset, const void *data, size_t size)
     return 0;
 }
 
-static int write_back(int fd, uint64_t offset, uint64_t size, unsigned wait_after)
+static enum err write_back(int fd, uint64_t offset, uint64_t size, unsigned wait_after)
 {
     const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | wait_after;
 
@@ -318,12 +318,12 @@ static int write_back(int fd, uint64_t offset, uint64_t size, unsigned wait_afte
     return err_from_errno(errno);
 }
 
-int file_write_out(int fd, uint64_t offset, uint64_t size)
+enum err file_write_out(int fd, uint64_t offset, uint64_t size)
 {
     return write_back(fd, offset, size, SYNC_FILE_RANGE_WAIT_AFTER);
 }
 
-int file_write_behind(int fd)
+enum err file_write_behind(int fd)
 {
     return write_back(fd, 0, 0, 0);
 }

@@ -25,12 +25,12 @@ bool path_is_within(const char *path, const char *directory);
 
 /* Converts the result of a system call: returns 0, or the error in errno if `result` is
  * negative. */
-int file_result(long result);
+enum err file_result(long result);
 /* Returns `err`. Unless that is 0, it sets *why to "cannot WHAT PATH: " and the message for
  * errno. */
-int file_explain(struct why *why, int err, const char *what, const char *path);
+enum err file_explain(struct why *why, enum err err, const char *what, const char *path);
 /* Calls file_explain for a system call that has just failed, taking the error from errno. */
-int file_failed(struct why *why, const char *what, const char *path);
+enum err file_failed(struct why *why, const char *what, const char *path);
 
 #define FILE_STAT_BLOCK 512 /* the unit of st_blocks */
 /* Returns the bytes by which a file of `size` bytes may grow under ulimit -f, or UINT64_MAX if
@@ -43,44 +43,44 @@ uint64_t dir_disk_size(const char *path);
 /* Returns the directory for large temporary files: TMPDIR if it is set, or else the first writable
  * one of /var/tmp, /tmp and /dev/shm. */
 const char *dir_temporary(void);
-int dir_sync(const char *path);        /* makes the directory's entries durable */
-int dir_sync_parent(const char *path); /* `path` may be a file or a directory */
+enum err dir_sync(const char *path);        /* makes the directory's entries durable */
+enum err dir_sync_parent(const char *path); /* `path` may be a file or a directory */
 /* Creates the directory and any missing parents, durably and with mode 0700. */
-int dir_make_with_parents(const char *path, struct why *why);
+enum err dir_make_with_parents(const char *path, struct why *why);
 
 /* Creates an unnamed file for reading and writing: no other process sees it, and it disappears when
  * it is closed. A crash during the call can leave an empty PREFIX.XXXXXX. */
-int file_create_nameless(const char *prefix, int *fd);
-int file_remove(const char *path); /* returns 0 if the file does not exist */
+enum err file_create_nameless(const char *prefix, int *fd);
+enum err file_remove(const char *path); /* returns 0 if the file does not exist */
 /* Removes a directory and its contents, without following links or crossing mount points. Returns 0
  * if it does not exist. */
-int file_remove_tree(const char *path, struct why *why);
+enum err file_remove_tree(const char *path, struct why *why);
 /* Reads at most `size` bytes from the start of a file. Returns their number, or an error. */
 int file_load(const char *path, void *out, size_t size);
 /* Creates or overwrites a file, and syncs the file but not its directory. */
-int file_save(const char *path, const void *data, size_t size);
+enum err file_save(const char *path, const void *data, size_t size);
 /* Replaces a file atomically and durably, by way of PATH.new. */
-int file_replace(const char *path, const void *data, size_t size);
+enum err file_replace(const char *path, const void *data, size_t size);
 /* Syncs a file or directory that another process may have written. */
-int file_sync(const char *path);
+enum err file_sync(const char *path);
 /* Finishes writing a file. `err` is the result of the preceding writes. Syncs the file if `err` is
  * 0, and closes it in any case. Returns the first error. */
-int file_finish(int fd, int err);
+enum err file_finish(int fd, enum err err);
 /* Makes `stream`, such as STDOUT_FILENO, refer to the file of `fd`, which stays open. */
-int file_redirect(int stream, int fd);
+enum err file_redirect(int stream, int fd);
 
 /* Reads exactly `size` bytes. Returns ERR_CORRUPT if the file ends earlier. */
-int file_read(int fd, uint64_t offset, void *out, size_t size);
+enum err file_read(int fd, uint64_t offset, void *out, size_t size);
 /* Writes `size` bytes. After an error, some of them may have been written. */
-int file_write(int fd, uint64_t offset, const void *data, size_t size);
+enum err file_write(int fd, uint64_t offset, const void *data, size_t size);
 /* Starts writeback of the file's data from `offset` on, and waits for it. A `size` of 0 means up to
  * the end. This makes nothing durable: it neither flushes the disk's cache nor commits the file
  * system's journal. It therefore delays no other sync, but it shortens the sync that follows.
  * Returns 0, ERR_NO_SPACE or ERR_IO. */
-int file_write_out(int fd, uint64_t offset, uint64_t size);
+enum err file_write_out(int fd, uint64_t offset, uint64_t size);
 /* Like file_write_out for the whole file, but waits only for the writeback that the previous call
  * has started. The disk thus works while the caller prepares the next piece. */
-int file_write_behind(int fd);
+enum err file_write_behind(int fd);
 
 /* Splits a large flush into pieces, so that writes to the log can reach the disk between them.
  *

@@ -100,7 +100,7 @@ static bool copy_from_mapping(const struct mapped_file *f, uint64_t offset, void
     return try_copy(out, f->base + offset, size);
 }
 
-int mapped_file_read(const struct mapped_file *f, uint64_t offset, void *out, size_t size)
+enum err mapped_file_read(const struct mapped_file *f, uint64_t offset, void *out, size_t size)
 {
     return copy_from_mapping(f, offset, out, size) ? 0 : file_read(f->fd, offset, out, size);
 }

@@ -8,6 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
+
 struct mapped_file {
     int fd;
     uint8_t *base; /* NULL if the file is not mapped; each read is then a system call */
@@ -19,7 +21,7 @@ struct mapped_file {
 void mapped_file_open(struct mapped_file *f, int fd);
 void mapped_file_close(struct mapped_file *f); /* *f may be all zero */
 /* Reads all `size` bytes, or returns ERR_CORRUPT or ERR_IO. */
-int mapped_file_read(const struct mapped_file *f, uint64_t offset, void *out, size_t size);
+enum err mapped_file_read(const struct mapped_file *f, uint64_t offset, void *out, size_t size);
 
 /* For the handler of SIGBUS, which must have SA_NODEFER. If this thread is in mapped_file_read, the
  * call continues there. Otherwise it returns. */

@@ -108,11 +108,11 @@ static void take_update(struct auth_mirror *m, const struct metadata *metadata, 
     pthread_mutex_unlock(&m->lock);
 }
 
-int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
+enum err auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
 {
     const struct metadata metadata = kv_store_metadata(kv);
     struct bytes records = {.limit = BYTES_NO_LIMIT};
-    const int err = kv_store_read_auth(kv, &records);
+    const enum err err = kv_store_read_auth(kv, &records);
 
     /* Also after an error: a record that is missing gives no permission, but an outdated one
      * may. */
@@ -128,10 +128,10 @@ static bool is_outdated(const struct auth_mirror *m, const struct metadata *meta
     return metadata->auth.revision != m->source.auth.revision || metadata->auth.is_on != m->source.auth.is_on;
 }
 
-int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes)
+enum err auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes)
 {
     const struct metadata metadata = kv_store_metadata(kv);
-    int err = 0;
+    enum err err = 0;
 
     if (changes->auth.overflow)
         err = auth_mirror_load(m, kv);

@@ -10,6 +10,7 @@
 #define STORE_KV_AUTH_MIRROR_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "wire/auth/auth_update.h"
 #include "wire/changes.h"
 #include "wire/metadata.h"
@@ -25,11 +26,11 @@ void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
  * missing from the mirror. The other errors are as for kv_store_read_auth ---- */
 
 /* Replaces the mirror's content with the store's. */
-int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
+enum err auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
 /* Updates the mirror from changes->auth, the user records that a batch of entries has written, and
  * empties changes->auth. Call it just after the store has applied the batch. Do not call it again
  * if the batch is reapplied after a rollback. */
-int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
+enum err auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
 
 /* ---- reading; server/service/service_auth.h describes the corresponding functions ---- */
 

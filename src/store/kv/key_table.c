@@ -166,12 +166,12 @@ static MDB_cursor *level(const struct key_cursor *c)
     return c->depth == 0 ? c->heads : c->path->tails;
 }
 
-static int error_of(const struct key_cursor *c, int rc)
+static enum err error_of(const struct key_cursor *c, int rc)
 {
     return rc == 0 ? 0 : env_error(c->table.env, rc);
 }
 
-static int go_to_heads(struct key_cursor *c)
+static enum err go_to_heads(struct key_cursor *c)
 {
     c->depth = 0;
     if (c->heads != NULL)
@@ -180,7 +180,7 @@ static int go_to_heads(struct key_cursor *c)
 }
 
 /* As mdb_cursor_get; r->key is also the argument. */
-static inline int get_row(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+static inline enum err get_row(struct key_cursor *c, MDB_cursor_op op, struct row *r)
 {
     MDB_val key = env_val(r->key);
     const int rc = mdb_cursor_get(level(c), &key, &r->value, op);
@@ -195,7 +195,7 @@ static bool is_short_key(const struct key_cursor *c, const struct row *r)
 }
 
 /* For a row that is no short key. ERR_NOT_FOUND: it belongs to another link, or is a lease. */
-static int check_row(const struct key_cursor *c, const struct row *r)
+static enum err check_row(const struct key_cursor *c, const struct row *r)
 {
     if (is_old_lease(c, r->key))
         return ERR_NOT_FOUND;
@@ -206,19 +206,19 @@ static int check_row(const struct key_cursor *c, const struct row *r)
 
 /* Gets a row and checks it. It is inline, as get_row and arrive are, because a scan of short keys
  * does little else. */
-static inline int step(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+static inline enum err step(struct key_cursor *c, MDB_cursor_op op, struct row *r)
 {
-    const int err = get_row(c, op, r);
+    const enum err err = get_row(c, op, r);
 
     return err != 0 || is_short_key(c, r) ? err : check_row(c, r);
 }
 
 /* To the first row of the last link that leads to the cursor. It comes there from the row before,
  * since corruption in that one may have led the search past some rows. */
-static int step_to_first(struct key_cursor *c, struct row *r)
+static enum err step_to_first(struct key_cursor *c, struct row *r)
 {
     const struct view min = row_key_of(c, view_of(c->path->key, segment_at(c)));
-    int err = 0;
+    enum err err = 0;
 
     r->key = min;
     err = get_row(c, MDB_SET_RANGE, r);
@@ -248,9 +248,9 @@ static struct view assemble(struct key_cursor *c, struct view row_key)
     return view_of(c->path->key, at + size);
 }
 
-static int enter(struct key_cursor *c, struct view link, uint64_t id)
+static enum err enter(struct key_cursor *c, struct view link, uint64_t id)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (c->depth == DEPTH_MAX)
         return ERR_CORRUPT;
@@ -269,10 +269,10 @@ static int enter(struct key_cursor *c, struct view link, uint64_t id)
 
 /* Back to the last link that leads to the cursor. If corruption hides that, back to the first one,
  * where the cursor of the heads has stayed: so a walk never meets a row again. */
-static int leave(struct key_cursor *c, struct row *link)
+static enum err leave(struct key_cursor *c, struct row *link)
 {
     const struct view links = view_of(c->path->key, segment_at(c));
-    int err = 0;
+    enum err err = 0;
 
     c->depth--;
     if (c->depth == 0)
@@ -287,9 +287,9 @@ static int leave(struct key_cursor *c, struct row *link)
 }
 
 /* Follows the links that `key` begins with. `op` finds each row: MDB_SET or MDB_SET_RANGE. */
-static int descend(struct key_cursor *c, struct view key, MDB_cursor_op op, struct row *r)
+static enum err descend(struct key_cursor *c, struct view key, MDB_cursor_op op, struct row *r)
 {
-    int err = go_to_heads(c);
+    enum err err = go_to_heads(c);
 
     while (err == 0) {
         const struct view wanted = row_key_of(c, key);
@@ -304,7 +304,7 @@ static int descend(struct key_cursor *c, struct view key, MDB_cursor_op op, stru
 }
 
 /* Sets key and value from the row, for which a step has returned `err`; returns that. */
-static inline int arrive(struct key_cursor *c, int err, const struct row *r)
+static inline enum err arrive(struct key_cursor *c, enum err err, const struct row *r)
 {
     if (err != 0 && err != ERR_CORRUPT)
         return err;
@@ -316,9 +316,9 @@ static inline int arrive(struct key_cursor *c, int err, const struct row *r)
 }
 
 /* To the first row of a link. A link without any is corruption, and the cursor stays at it. */
-static int enter_first(struct key_cursor *c, struct row *r)
+static enum err enter_first(struct key_cursor *c, struct row *r)
 {
-    int err = enter(c, r->key, id_of(r));
+    enum err err = enter(c, r->key, id_of(r));
 
     if (err == 0)
         err = step_to_first(c, r);
@@ -330,7 +330,7 @@ static int enter_first(struct key_cursor *c, struct row *r)
 
 /* Goes on from a step that has returned `err` to the first key: into a link, and out of one whose
  * rows have ended. */
-static int settle(struct key_cursor *c, int err, struct row *r)
+static enum err settle(struct key_cursor *c, enum err err, struct row *r)
 {
     while (err == ERR_NOT_FOUND && c->depth > 0) {
         err = leave(c, r);
@@ -345,9 +345,9 @@ static int settle(struct key_cursor *c, int err, struct row *r)
 /* ---- backwards ---- */
 
 /* As step, for MDB_PREV or MDB_LAST. */
-static int step_back(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+static enum err step_back(struct key_cursor *c, MDB_cursor_op op, struct row *r)
 {
-    int err = get_row(c, op, r);
+    enum err err = get_row(c, op, r);
 
     while (err == 0 && is_old_lease(c, r->key))
         err = get_row(c, MDB_PREV, r);
@@ -355,9 +355,9 @@ static int step_back(struct key_cursor *c, MDB_cursor_op op, struct row *r)
 }
 
 /* To the last row whose key is less than r->key. */
-static int step_before(struct key_cursor *c, struct row *r)
+static enum err step_before(struct key_cursor *c, struct row *r)
 {
-    const int err = get_row(c, MDB_SET_RANGE, r);
+    const enum err err = get_row(c, MDB_SET_RANGE, r);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
@@ -365,10 +365,10 @@ static int step_before(struct key_cursor *c, struct row *r)
 }
 
 /* To the last row of a link. A link without any is corruption. */
-static int enter_last(struct key_cursor *c, struct row *r)
+static enum err enter_last(struct key_cursor *c, struct row *r)
 {
     const uint64_t next_id = htobe64(id_of(r) + 1);
-    int err = enter(c, r->key, id_of(r));
+    enum err err = enter(c, r->key, id_of(r));
 
     if (err != 0)
         return err;
@@ -379,7 +379,7 @@ static int enter_last(struct key_cursor *c, struct row *r)
 }
 
 /* As settle, to the last key. */
-static int settle_back(struct key_cursor *c, int err, struct row *r)
+static enum err settle_back(struct key_cursor *c, enum err err, struct row *r)
 {
     while (err == ERR_NOT_FOUND && c->depth > 0) {
         err = leave(c, r);
@@ -393,7 +393,7 @@ static int settle_back(struct key_cursor *c, int err, struct row *r)
 
 /* ---- reading ---- */
 
-int key_cursor_find(struct key_cursor *c, struct view key)
+enum err key_cursor_find(struct key_cursor *c, struct view key)
 {
     struct row r = {.key = key};
 
@@ -402,19 +402,19 @@ int key_cursor_find(struct key_cursor *c, struct view key)
     return arrive(c, descend(c, key, MDB_SET, &r), &r);
 }
 
-int key_cursor_seek(struct key_cursor *c, struct view from)
+enum err key_cursor_seek(struct key_cursor *c, struct view from)
 {
     static const uint8_t min = 0;
     struct row r = {.key = from};
-    const int err = descend(c, from.size > 0 ? from : view_of(&min, 1), MDB_SET_RANGE, &r);
+    const enum err err = descend(c, from.size > 0 ? from : view_of(&min, 1), MDB_SET_RANGE, &r);
 
     return settle(c, err, &r);
 }
 
-int key_cursor_next(struct key_cursor *c)
+enum err key_cursor_next(struct key_cursor *c)
 {
     struct row r = {.key = c->key};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(c->heads != NULL); /* a search must come first */
     err = step(c, MDB_NEXT, &r);
@@ -428,10 +428,10 @@ uint64_t key_cursor_link(const struct key_cursor *c)
     return c->depth > 0 ? c->path->ids[c->depth - 1] : 0;
 }
 
-int key_cursor_seek_before(struct key_cursor *c, struct view end)
+enum err key_cursor_seek_before(struct key_cursor *c, struct view end)
 {
     struct row r = {.key = end};
-    int err = end.size > 0 ? descend(c, end, MDB_SET, &r) : go_to_heads(c);
+    enum err err = end.size > 0 ? descend(c, end, MDB_SET, &r) : go_to_heads(c);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return arrive(c, err, &r);
@@ -441,7 +441,7 @@ int key_cursor_seek_before(struct key_cursor *c, struct view end)
     return settle_back(c, step_before(c, &r), &r);
 }
 
-int key_cursor_previous(struct key_cursor *c)
+enum err key_cursor_previous(struct key_cursor *c)
 {
     struct row r = {.key = c->key};
 
@@ -460,10 +460,10 @@ void key_cursor_close(struct key_cursor *c)
     c->path = NULL;
 }
 
-static int get_long(const struct key_table *t, struct view key, MDB_val *value)
+static enum err get_long(const struct key_table *t, struct view key, MDB_val *value)
 {
     struct key_cursor c = {.table = *t};
-    const int err = key_cursor_find(&c, key);
+    const enum err err = key_cursor_find(&c, key);
 
     if (err == 0)
         *value = c.value;
@@ -471,7 +471,7 @@ static int get_long(const struct key_table *t, struct view key, MDB_val *value)
     return err;
 }
 
-int key_table_get(const struct key_table *t, struct view key, MDB_val *value)
+enum err key_table_get(const struct key_table *t, struct view key, MDB_val *value)
 {
     MDB_val k = env_val(key);
 
@@ -490,11 +490,11 @@ struct absence {
 };
 
 /* MDB_SET_RANGE finds the neighbour after the place, and any other `op` the one before it. */
-static int check_neighbour(struct absence *a, MDB_cursor_op op)
+static enum err check_neighbour(struct absence *a, MDB_cursor_op op)
 {
     struct key_cursor *c = &a->cursor;
     struct row r = {.key = a->wanted};
-    const int err = get_row(c, op, &r);
+    const enum err err = get_row(c, op, &r);
 
     if (err != 0)
         return err;
@@ -509,9 +509,9 @@ static int check_neighbour(struct absence *a, MDB_cursor_op op)
     return is_old_lease(c, r.key) || is_intact(c, &r) ? 0 : ERR_CORRUPT;
 }
 
-static int check_neighbours(struct absence *a)
+static enum err check_neighbours(struct absence *a)
 {
-    int err = check_neighbour(a, MDB_SET_RANGE);
+    enum err err = check_neighbour(a, MDB_SET_RANGE);
 
     if (err == 0)
         err = check_neighbour(a, MDB_PREV);
@@ -520,10 +520,10 @@ static int check_neighbours(struct absence *a)
     return err == 0 ? ERR_NOT_FOUND : err;
 }
 
-int key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context)
+enum err key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context)
 {
     struct absence a = {.cursor.table = *t, .check = check, .context = context};
-    int err = 0;
+    enum err err = 0;
 
     if (key.size == 0)
         return ERR_NOT_FOUND;
@@ -548,22 +548,22 @@ struct links {
     uint64_t numbers[LINKS_NUMBERS];
 };
 
-static int links_get(const struct key_table *t, struct links *out)
+static enum err links_get(const struct key_table *t, struct links *out)
 {
     snprintf(out->name, sizeof out->name, "%s.links", t->env->options.tables[t->heads].name);
     return env_numbers_get(t->env, t->txn, out->name, out->numbers, LINKS_NUMBERS);
 }
 
-static int links_put(const struct key_table *t, const struct links *links)
+static enum err links_put(const struct key_table *t, const struct links *links)
 {
     return env_numbers_put(t->env, t->txn, links->name, links->numbers, LINKS_NUMBERS);
 }
 
-int key_table_count(const struct key_table *t, uint64_t *keys)
+enum err key_table_count(const struct key_table *t, uint64_t *keys)
 {
     uint64_t heads = 0, tails = 0;
     struct links links;
-    int err = links_get(t, &links);
+    enum err err = links_get(t, &links);
 
     if (err == 0)
         err = env_count(t->env, t->txn, t->heads, &heads);
@@ -574,10 +574,10 @@ int key_table_count(const struct key_table *t, uint64_t *keys)
     return err;
 }
 
-int key_table_clear(const struct key_table *t)
+enum err key_table_clear(const struct key_table *t)
 {
     struct links links;
-    int err = links_get(t, &links);
+    enum err err = links_get(t, &links);
 
     if (err == 0)
         err = env_error(t->env, mdb_drop(t->txn, env_table(t->env, t->heads), 0));
@@ -591,7 +591,7 @@ int key_table_clear(const struct key_table *t)
 /* ---- writing ---- */
 
 /* At the cursor's depth; the caller fills the `size` bytes at *room. */
-static int put_row(struct key_cursor *c, struct view row_key, unsigned flags, size_t size, uint8_t **room)
+static enum err put_row(struct key_cursor *c, struct view row_key, unsigned flags, size_t size, uint8_t **room)
 {
     MDB_val key = env_val(row_key), value = {.mv_size = size};
     const int rc = env_put(c->table.env, level(c), &key, &value, flags | MDB_RESERVE);
@@ -603,10 +603,10 @@ static int put_row(struct key_cursor *c, struct view row_key, unsigned flags, si
     return error_of(c, rc);
 }
 
-static int add_link(struct key_cursor *c, struct view link, uint64_t id)
+static enum err add_link(struct key_cursor *c, struct view link, uint64_t id)
 {
     uint8_t *room = NULL;
-    const int err = put_row(c, link, 0, LINK_SIZE, &room);
+    const enum err err = put_row(c, link, 0, LINK_SIZE, &room);
 
     if (err != 0)
         return err;
@@ -616,10 +616,10 @@ static int add_link(struct key_cursor *c, struct view link, uint64_t id)
 }
 
 /* Adds the links that the key lacks from the cursor's depth on, and follows them. */
-static int add_links(struct key_cursor *c, struct view key)
+static enum err add_links(struct key_cursor *c, struct view key)
 {
     struct links links;
-    int err = links_get(&c->table, &links);
+    enum err err = links_get(&c->table, &links);
 
     while (err == 0 && is_link(c, row_key_of(c, key))) {
         links.numbers[LINK_COUNT]++;
@@ -629,11 +629,11 @@ static int add_links(struct key_cursor *c, struct view key)
     return err == 0 ? links_put(&c->table, &links) : err;
 }
 
-static int put_long(struct key_cursor *c, struct view key, size_t size, uint8_t **room)
+static enum err put_long(struct key_cursor *c, struct view key, size_t size, uint8_t **room)
 {
     struct row r = {.key = key};
     struct view last;
-    int err = descend(c, key, MDB_SET, &r);
+    enum err err = descend(c, key, MDB_SET, &r);
 
     CHECK(key.size <= c->table.prefix_size + COMMAND_KEY_MAX);
     if (err == ERR_NOT_FOUND)
@@ -649,22 +649,22 @@ static int put_long(struct key_cursor *c, struct view key, size_t size, uint8_t 
     return 0;
 }
 
-static int put_short(struct key_cursor *c, struct view key, unsigned flags, size_t size, uint8_t **room)
+static enum err put_short(struct key_cursor *c, struct view key, unsigned flags, size_t size, uint8_t **room)
 {
-    const int err = go_to_heads(c);
+    const enum err err = go_to_heads(c);
 
     return err == 0 ? put_row(c, key, flags, size, room) : err;
 }
 
-int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space)
+enum err key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space)
 {
     return is_short(&c->table, key) ? put_short(c, key, 0, size, space) : put_long(c, key, size, space);
 }
 
-int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **space)
+enum err key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **space)
 {
     struct key_cursor greater;
-    int err = 0;
+    enum err err = 0;
 
     if (is_short(&c->table, key))
         return put_short(c, key, MDB_APPEND, size, space);
@@ -678,12 +678,12 @@ int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_
 }
 
 /* Deletes the links that lead to the cursor and to nothing else, from the last one on. */
-static int delete_empty_links(struct key_cursor *c)
+static enum err delete_empty_links(struct key_cursor *c)
 {
     const unsigned depth = c->depth;
     struct links links;
     struct row r;
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && c->depth > 0) {
         err = step_to_first(c, &r);
@@ -700,9 +700,9 @@ static int delete_empty_links(struct key_cursor *c)
     return err == 0 ? links_put(&c->table, &links) : err;
 }
 
-int key_cursor_delete(struct key_cursor *c)
+enum err key_cursor_delete(struct key_cursor *c)
 {
-    const int err = error_of(c, env_delete(c->table.env, level(c)));
+    const enum err err = error_of(c, env_delete(c->table.env, level(c)));
 
     return err == 0 && c->depth > 0 ? delete_empty_links(c) : err;
 }

@@ -15,6 +15,7 @@
 #ifndef STORE_KV_KEY_TABLE_H
 #define STORE_KV_KEY_TABLE_H
 
+#include "base/err.h"
 #include "store/lmdb/env.h"
 
 #define KEY_TABLE_PREFIX_MAX 8u
@@ -29,19 +30,19 @@ struct key_table {
 };
 
 /* Looks up a key, which may even be empty or too long. Returns ERR_NOT_FOUND if it is absent. */
-int key_table_get(const struct key_table *t, struct view key, MDB_val *value);
+enum err key_table_get(const struct key_table *t, struct view key, MDB_val *value);
 
 /* key_table_confirm_absent checks that a key which a lookup did not find is really absent, and
  * returns ERR_NOT_FOUND if so. The check is needed because LMDB has no checksums: a flipped bit in
  * a key on the search path can lead a search to the wrong position. One of the two keys next to
  * that position is then corrupt or out of order, and the result is ERR_CORRUPT. The callback
  * `check` verifies such a neighbour if it is a short key, and returns 0 or ERR_CORRUPT. */
-typedef int key_table_check(void *context, struct view key, const MDB_val *value);
-int key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context);
+typedef enum err key_table_check(void *context, struct view key, const MDB_val *value);
+enum err key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context);
 
 /* Counts the keys without reading them. */
-int key_table_count(const struct key_table *t, uint64_t *keys);
-int key_table_clear(const struct key_table *t); /* deletes all keys */
+enum err key_table_count(const struct key_table *t, uint64_t *keys);
+enum err key_table_clear(const struct key_table *t); /* deletes all keys */
 
 /* A cursor in a table. To initialize it, set `table` and zero the rest. It allocates memory at its
  * first use, and must be closed before its transaction ends. */
@@ -61,27 +62,27 @@ struct key_cursor {
 /* The next three functions position the cursor at a key, unless they return ERR_NOT_FOUND. After
  * ERR_CORRUPT, c->key holds the known part of the corrupt key, and key_cursor_next continues with
  * the following key. */
-int key_cursor_find(struct key_cursor *c, struct view key);  /* to exactly `key` */
-int key_cursor_seek(struct key_cursor *c, struct view from); /* to the first key >= `from` */
-int key_cursor_next(struct key_cursor *c);                   /* from the current key to the next */
+enum err key_cursor_find(struct key_cursor *c, struct view key);  /* to exactly `key` */
+enum err key_cursor_seek(struct key_cursor *c, struct view from); /* to the first key >= `from` */
+enum err key_cursor_next(struct key_cursor *c);                   /* from the current key to the next */
 /* Returns the id of the current key's last link, or 0 if the key is short. The tails are sorted by
  * these ids. */
 uint64_t key_cursor_link(const struct key_cursor *c);
 
 /* These functions move backwards. The seek goes to the last key that is less than `end`, or to the
  * last key of all if `end` is empty. They cannot continue after ERR_CORRUPT. */
-int key_cursor_seek_before(struct key_cursor *c, struct view end);
-int key_cursor_previous(struct key_cursor *c);
+enum err key_cursor_seek_before(struct key_cursor *c, struct view end);
+enum err key_cursor_previous(struct key_cursor *c);
 
 /* Adds or replaces a key, whose size must be between 1 and prefix_size + COMMAND_KEY_MAX bytes.
  * Sets *space to `size` bytes of space for the value, which the caller must fill before any other
  * write. Afterwards the cursor is not at a key. */
-int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
+enum err key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
 /* Works like key_cursor_put, for a key that is greater than all others. For any other key it
  * returns ERR_EXISTS and changes nothing. */
-int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
+enum err key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
 /* Deletes the current key. Afterwards the cursor is not at a key. */
-int key_cursor_delete(struct key_cursor *c);
+enum err key_cursor_delete(struct key_cursor *c);
 
 void key_cursor_close(struct key_cursor *c); /* the struct can be used again afterwards */
 

@@ -8,28 +8,28 @@
 #include "store/kv/limits.h"
 #include "wire/old/old_rules.h"
 
-int kv_applying_lacks(struct kv_applying *a, enum command_absence what)
+enum err kv_applying_lacks(struct kv_applying *a, enum command_absence what)
 {
     a->result->outcome = COMMAND_ABSENT;
     a->result->absent = what;
     return 0;
 }
 
-int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out)
+enum err kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out)
 {
-    int err = a->tables->find(a->tables->context, key, flags, out);
+    enum err err = a->tables->find(a->tables->context, key, flags, out);
 
     if (err != 0)
         *out = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-int kv_applying_note_lease(struct kv_applying *a, uint64_t id)
+enum err kv_applying_note_lease(struct kv_applying *a, uint64_t id)
 {
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct lease_grant *grant = &a->lease.grant;
     struct record lease;
-    const int err = kv_applying_find(a, record_lease_key(id, buffer), KV_FIND_LEASE | KV_FIND_TO_ATTACH, &lease);
+    const enum err err = kv_applying_find(a, record_lease_key(id, buffer), KV_FIND_LEASE | KV_FIND_TO_ATTACH, &lease);
 
     a->lease.id = id;
     *grant = lease_grant_of(&lease);
@@ -64,7 +64,7 @@ static bool keeps_history(const struct kv_applying *a, const struct record *chan
     return !changed->is_lease;
 }
 
-static int append_row(struct kv_applying *a, const struct key_change *change, const struct record *old)
+static enum err append_row(struct kv_applying *a, const struct key_change *change, const struct record *old)
 {
     const struct kv_rows *rows = &a->tables->rows;
     struct history_row row = {.position = {a->index, change->number},
@@ -96,10 +96,11 @@ static void tell_observer(struct kv_applying *a, enum key_event kind, const stru
     observer->changed(observer->context, &change);
 }
 
-static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
+static enum err write_change(struct kv_applying *a, enum key_event kind, const struct record *old,
+                             const struct record *next)
 {
     struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next, .origin = a->origin};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
     change.keeps_revision = !raises_revision(a, next);
@@ -136,7 +137,7 @@ static bool continues(const struct kv_applying *a, const struct record *old)
     return old->version < RECORD_VERSION_MAX; /* a restore may have brought it from elsewhere */
 }
 
-int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next)
+enum err kv_applying_set(struct kv_applying *a, const struct record *old, struct record next)
 {
     next.revision = a->index;
     next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->metadata->elapsed_ms : 0;
@@ -152,11 +153,11 @@ int kv_applying_set(struct kv_applying *a, const struct record *old, struct reco
     return write_change(a, KEY_SET, old, &next);
 }
 
-int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old)
+enum err kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old)
 {
     struct bytes value = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record next = *old;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(old->ttl_ms != 0);
     if (a->tables->renew == NULL || old->started_ms == a->metadata->elapsed_ms)
@@ -171,7 +172,7 @@ int kv_applying_renew(struct kv_applying *a, struct view key, const struct recor
     return err;
 }
 
-int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)
+enum err kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)
 {
     uint8_t copy[RECORD_KEY_MAX]; /* the write may move the original */
     struct record gone = {.revision = a->index, .is_lease = old->is_lease};

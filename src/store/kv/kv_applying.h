@@ -4,6 +4,7 @@
 #define STORE_KV_KV_APPLYING_H
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "raft/raft.h"
 #include "store/kv/kv_tables.h"
 #include "wire/changes.h"
@@ -40,22 +41,22 @@ struct kv_applying {
 
 /* Records that the command needs a key, lease or revision that does not exist: sets its outcome to
  * COMMAND_ABSENT, with the reason `what`. This is not an error, so it returns 0. */
-int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
+enum err kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 
 /* Looks up a key like `find` of struct kv_tables, but an absent key is not an error. *out is all
  * zeros if the key is absent, and after an error. */
-int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
+enum err kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
 /* Looks up the grant of a lease, which the change list then has for each key that is set with this
  * lease. Call it before kv_applying_find. A missing lease is not an error. */
-int kv_applying_note_lease(struct kv_applying *a, uint64_t id);
+enum err kv_applying_note_lease(struct kv_applying *a, uint64_t id);
 /* These functions set or delete the key that kv_applying_find has looked up last, and add the
  * change to the change list. `old` is the record that kv_applying_find returned. In `next`, the new
  * record, the caller sets only key, value, lease and TTL. The functions pass on any error from
  * a->tables. */
-int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
-int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
+enum err kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
+enum err kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
 /* Restarts the key's TTL. A renewal does not count as a change of the key, so it appears in neither
  * the change list nor the history. */
-int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old);
+enum err kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old);
 
 #endif

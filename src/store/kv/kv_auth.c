@@ -33,7 +33,7 @@ struct changing {
     bool has_changed;                /* so the auth revision rises */
 };
 
-static int refuse(struct changing *c, enum auth_outcome outcome)
+static enum err refuse(struct changing *c, enum auth_outcome outcome)
 {
     c->applying->result->outcome = COMMAND_FAILED_CONDITION;
     c->applying->result->auth = outcome;
@@ -43,22 +43,22 @@ static int refuse(struct changing *c, enum auth_outcome outcome)
 /* ---- the table ---- */
 
 /* *out is all zero if there is no such record. */
-static int find(const struct changing *c, const struct auth_key *key, unsigned flags, struct record *out)
+static enum err find(const struct changing *c, const struct auth_key *key, unsigned flags, struct record *out)
 {
     const struct kv_auth_table *table = &c->applying->tables->auth;
-    const int err = table->find(table->context, auth_key_view(key), flags, out);
+    const enum err err = table->find(table->context, auth_key_view(key), flags, out);
 
     if (err != 0)
         *out = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int hold(const struct changing *c, enum auth_kind kind, struct view name, struct held *out)
+static enum err hold(const struct changing *c, enum auth_kind kind, struct view name, struct held *out)
 {
     const struct auth_key key = auth_key_of(kind, name);
     struct record r;
     struct view rest;
-    const int err = find(c, &key, 0, &r);
+    const enum err err = find(c, &key, 0, &r);
 
     out->exists = record_exists(&r);
     out->record = (struct auth_record){.kind = kind, .name = name};
@@ -73,11 +73,11 @@ static int hold(const struct changing *c, enum auth_kind kind, struct view name,
 }
 
 /* A record that does not exist is deleted. One that is there already stays as it is. */
-static int write_record(struct changing *c, const struct auth_key *key, struct record next)
+static enum err write_record(struct changing *c, const struct auth_key *key, struct record next)
 {
     const struct kv_auth_table *table = &c->applying->tables->auth;
     struct record old;
-    const int err = find(c, key, 0, &old);
+    const enum err err = find(c, key, 0, &old);
 
     next.key = auth_key_view(key);
     if (err != 0)
@@ -93,7 +93,7 @@ static int write_record(struct changing *c, const struct auth_key *key, struct r
     return table->write(table->context, &next);
 }
 
-static int erase(struct changing *c, struct auth_key key)
+static enum err erase(struct changing *c, struct auth_key key)
 {
     return write_record(c, &key, (struct record){});
 }
@@ -105,7 +105,7 @@ static struct record encode(struct changing *c, const struct auth_record *r)
     return (struct record){.value = bytes_view(&c->value), .revision = c->applying->index};
 }
 
-static int put(struct changing *c, const struct auth_record *r)
+static enum err put(struct changing *c, const struct auth_record *r)
 {
     const struct auth_key key = auth_key_of(r->kind, r->name);
 
@@ -114,11 +114,11 @@ static int put(struct changing *c, const struct auth_record *r)
 
 /* Replaces *holder, which is auth_key_of_holder(role, "") at first, by the key of the role's next
  * holder, whose name *user shows. That is empty if there is no other. */
-static int next_holder(const struct changing *c, struct view role, struct auth_key *holder, struct view *user)
+static enum err next_holder(const struct changing *c, struct view role, struct auth_key *holder, struct view *user)
 {
     const struct auth_key prefix = auth_key_of_holder(role, view_of(NULL, 0));
     struct record r;
-    const int err = find(c, holder, KV_AUTH_AFTER, &r);
+    const enum err err = find(c, holder, KV_AUTH_AFTER, &r);
 
     *user = view_of(NULL, 0);
     if (!view_starts_with(r.key, auth_key_view(&prefix)))
@@ -148,7 +148,7 @@ static uint64_t bytes_with_holders(struct changing *c, const struct auth_record 
 
 /* For the record that is to replace the subject. A new password or token is never refused: it may
  * replace one that has leaked, and a user grows by them only once. */
-static int check_bounds(struct changing *c, const struct auth_record *next)
+static enum err check_bounds(struct changing *c, const struct auth_record *next)
 {
     const bool replaces_secret = c->change.kind == AUTH_USER_SET_PASSWORD || c->change.kind == AUTH_USER_ROTATE;
     uint64_t before = 0, after = 0;
@@ -178,13 +178,13 @@ static bool can_administer(const struct changing *c, const struct auth_record *u
 }
 
 /* Whether the store has one who can log in, other than the user of that name. */
-static int find_administrator(const struct changing *c, struct view except, bool *is_found)
+static enum err find_administrator(const struct changing *c, struct view except, bool *is_found)
 {
     const struct view root = view_of_text(AUTH_ROOT);
     struct auth_key holder = auth_key_of_holder(root, view_of(NULL, 0));
     struct held user = {};
     struct view name;
-    int err = 0;
+    enum err err = 0;
 
     *is_found = false;
     while (err == 0 && !*is_found) {
@@ -206,10 +206,10 @@ static bool needs_administrator(const struct changing *c)
 }
 
 /* For the user that is to replace the subject. */
-static int guard_last_administrator(struct changing *c, const struct auth_record *next)
+static enum err guard_last_administrator(struct changing *c, const struct auth_record *next)
 {
     bool has_other = false;
-    int err = 0;
+    enum err err = 0;
 
     if (!needs_administrator(c) || !can_administer(c, &c->subject.record) || can_administer(c, next))
         return 0;
@@ -227,9 +227,9 @@ static bool is_guarded_root(const struct changing *c)
 
 /* ---- the authentication setting ---- */
 
-static int require_root_user(struct changing *c)
+static enum err require_root_user(struct changing *c)
 {
-    const int err = hold(c, AUTH_USER, view_of_text(AUTH_ROOT), &c->subject);
+    const enum err err = hold(c, AUTH_USER, view_of_text(AUTH_ROOT), &c->subject);
 
     if (err != 0)
         return err;
@@ -238,10 +238,10 @@ static int require_root_user(struct changing *c)
     return has_root(&c->subject.record) ? 0 : refuse(c, AUTH_ROOT_LACKS_ROLE);
 }
 
-static int enable_auth(struct changing *c)
+static enum err enable_auth(struct changing *c)
 {
     bool has_administrator = c->change.outside.has_administrator;
-    int err = 0;
+    enum err err = 0;
 
     if (c->metadata->is_on)
         return 0;
@@ -273,9 +273,9 @@ static void disable_auth(struct changing *c)
 
 /* ---- users ---- */
 
-static int hold_subject(struct changing *c, enum auth_kind kind)
+static enum err hold_subject(struct changing *c, enum auth_kind kind)
 {
-    const int err = hold(c, kind, c->change.name, &c->subject);
+    const enum err err = hold(c, kind, c->change.name, &c->subject);
 
     if (err != 0 || c->subject.exists)
         return err;
@@ -283,10 +283,10 @@ static int hold_subject(struct changing *c, enum auth_kind kind)
 }
 
 /* For the user of the change. `revision` is that of the new records; 0 deletes them. */
-static int write_holders(struct changing *c, struct view roles, uint64_t revision)
+static enum err write_holders(struct changing *c, struct view roles, uint64_t revision)
 {
     struct view role;
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && auth_names_take(&roles, &role)) {
         const struct auth_key key = auth_key_of_holder(role, c->change.name);
@@ -296,20 +296,20 @@ static int write_holders(struct changing *c, struct view roles, uint64_t revisio
     return err;
 }
 
-static int replace_user(struct changing *c, const struct auth_record *next)
+static enum err replace_user(struct changing *c, const struct auth_record *next)
 {
-    int err = check_bounds(c, next);
+    enum err err = check_bounds(c, next);
 
     if (err == 0)
         err = guard_last_administrator(c, next);
     return err == 0 ? put(c, next) : err;
 }
 
-static int require_role(struct changing *c, struct view name)
+static enum err require_role(struct changing *c, struct view name)
 {
     struct auth_key key;
     struct record role;
-    int err = 0;
+    enum err err = 0;
 
     if (!auth_name_is_valid(name))
         return refuse(c, AUTH_ROLE_NOT_FOUND);
@@ -321,10 +321,10 @@ static int require_role(struct changing *c, struct view name)
 }
 
 /* Makes `next`, with the roles and permissions of the change besides its own, the subject. */
-static int grant_to_user(struct changing *c, struct auth_record next)
+static enum err grant_to_user(struct changing *c, struct auth_record next)
 {
     struct view role;
-    int err = 0;
+    enum err err = 0;
 
     for (struct view rest = c->change.roles; err == 0 && auth_names_take(&rest, &role);)
         err = require_role(c, role);
@@ -338,14 +338,14 @@ static int grant_to_user(struct changing *c, struct auth_record next)
     return err == 0 ? write_holders(c, c->change.roles, c->applying->index) : err;
 }
 
-static int add_user(struct changing *c)
+static enum err add_user(struct changing *c)
 {
     struct auth_record next = {.kind = AUTH_USER,
                                .name = c->change.name,
                                .token = c->change.token,
                                .generation = next_revision(c),
                                .no_password = c->change.no_password};
-    const int err = hold(c, AUTH_USER, c->change.name, &c->subject);
+    const enum err err = hold(c, AUTH_USER, c->change.name, &c->subject);
 
     if (err != 0)
         return err;
@@ -356,10 +356,10 @@ static int add_user(struct changing *c)
     return grant_to_user(c, next);
 }
 
-static int remove_user(struct changing *c)
+static enum err remove_user(struct changing *c)
 {
     const struct auth_record nobody = {.kind = AUTH_USER, .name = c->change.name};
-    int err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_USER);
+    enum err err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_USER);
 
     if (err == 0)
         err = guard_last_administrator(c, &nobody);
@@ -370,10 +370,10 @@ static int remove_user(struct changing *c)
     return err == 0 ? erase(c, auth_key_of(AUTH_RATE_LIMITS, c->change.name)) : err;
 }
 
-static int revoke_from_user(struct changing *c)
+static enum err revoke_from_user(struct changing *c)
 {
     const bool takes_root = auth_names_have(c->change.roles, view_of_text(AUTH_ROOT));
-    int err = takes_root && is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_USER);
+    enum err err = takes_root && is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_USER);
     struct auth_record next = c->subject.record;
 
     if (err != 0)
@@ -388,7 +388,7 @@ static int revoke_from_user(struct changing *c)
     return err == 0 ? write_holders(c, c->change.roles, 0) : err;
 }
 
-static int set_password(struct changing *c, struct auth_record next)
+static enum err set_password(struct changing *c, struct auth_record next)
 {
     if (!next.no_password)
         next.password = c->change.password;
@@ -396,7 +396,7 @@ static int set_password(struct changing *c, struct auth_record next)
     return replace_user(c, &next);
 }
 
-static int begin_rotation(struct changing *c, struct auth_record next)
+static enum err begin_rotation(struct changing *c, struct auth_record next)
 {
     if (next.new_token.size > 0)
         return refuse(c, AUTH_ROTATING);
@@ -407,7 +407,7 @@ static int begin_rotation(struct changing *c, struct auth_record next)
     return replace_user(c, &next);
 }
 
-static int end_rotation(struct changing *c, struct auth_record next)
+static enum err end_rotation(struct changing *c, struct auth_record next)
 {
     if (next.new_token.size == 0)
         return refuse(c, AUTH_NOT_ROTATING);
@@ -417,18 +417,18 @@ static int end_rotation(struct changing *c, struct auth_record next)
     return replace_user(c, &next);
 }
 
-static int edit_user(struct changing *c, int (*edit)(struct changing *c, struct auth_record next))
+static enum err edit_user(struct changing *c, enum err (*edit)(struct changing *c, struct auth_record next))
 {
-    const int err = hold_subject(c, AUTH_USER);
+    const enum err err = hold_subject(c, AUTH_USER);
 
     return err == 0 ? edit(c, c->subject.record) : err;
 }
 
 /* ---- roles ---- */
 
-static int add_role(struct changing *c)
+static enum err add_role(struct changing *c)
 {
-    int err = hold(c, AUTH_ROLE, c->change.name, &c->subject);
+    enum err err = hold(c, AUTH_ROLE, c->change.name, &c->subject);
 
     if (err == 0 && c->subject.exists)
         return refuse(c, AUTH_ROLE_EXISTS);
@@ -438,10 +438,10 @@ static int add_role(struct changing *c)
 }
 
 /* Takes the role of the change from one user. */
-static int take_role_from(struct changing *c, struct view name, struct held *user)
+static enum err take_role_from(struct changing *c, struct view name, struct held *user)
 {
     struct view role;
-    const int err = hold(c, AUTH_USER, name, user);
+    const enum err err = hold(c, AUTH_USER, name, user);
 
     if (err != 0 || !user->exists) /* a backup that was edited may have a holder without a user */
         return err;
@@ -454,12 +454,12 @@ static int take_role_from(struct changing *c, struct view name, struct held *use
     return put(c, &user->record);
 }
 
-static int take_role_from_all(struct changing *c)
+static enum err take_role_from_all(struct changing *c)
 {
     struct auth_key holder = auth_key_of_holder(c->change.name, view_of(NULL, 0));
     struct held user = {};
     struct view name;
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0) {
         err = next_holder(c, c->change.name, &holder, &name);
@@ -473,10 +473,10 @@ static int take_role_from_all(struct changing *c)
     return err;
 }
 
-static int remove_role(struct changing *c)
+static enum err remove_role(struct changing *c)
 {
     bool loses_administrator = false;
-    int err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_ROLE);
+    enum err err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_ROLE);
 
     if (err == 0 && auth_is_root(c->change.name) && needs_administrator(c))
         err = find_administrator(c, view_of(NULL, 0), &loses_administrator);
@@ -502,10 +502,10 @@ static bool copy_other_ranges(const struct changing *c, struct bytes *out)
     return out->size < c->subject.record.permissions.size;
 }
 
-static int grant_to_role(struct changing *c)
+static enum err grant_to_role(struct changing *c)
 {
     struct bytes others = {.limit = BYTES_NO_LIMIT};
-    int err = hold_subject(c, AUTH_ROLE);
+    enum err err = hold_subject(c, AUTH_ROLE);
     struct auth_record next = c->subject.record;
 
     if (err != 0)
@@ -521,9 +521,9 @@ static int grant_to_role(struct changing *c)
     return put(c, &next);
 }
 
-static int revoke_from_role(struct changing *c)
+static enum err revoke_from_role(struct changing *c)
 {
-    const int err = hold_subject(c, AUTH_ROLE);
+    const enum err err = hold_subject(c, AUTH_ROLE);
     struct auth_record next = c->subject.record;
 
     if (err != 0)
@@ -542,9 +542,9 @@ static void set_limit(uint64_t *limit, uint64_t value)
         *limit = value;
 }
 
-static int set_rate_limits(struct changing *c)
+static enum err set_rate_limits(struct changing *c)
 {
-    int err = hold(c, AUTH_RATE_LIMITS, c->change.name, &c->subject);
+    enum err err = hold(c, AUTH_RATE_LIMITS, c->change.name, &c->subject);
     struct auth_record next = c->subject.record;
 
     if (err != 0)
@@ -560,7 +560,7 @@ static int set_rate_limits(struct changing *c)
 
 /* ---- the command ---- */
 
-static int apply(struct changing *c)
+static enum err apply(struct changing *c)
 {
     switch (c->change.kind) {
     case AUTH_ENABLE:
@@ -598,14 +598,14 @@ static int apply(struct changing *c)
     return ERR_CORRUPT; /* auth_change_decode lets no other kind pass */
 }
 
-int kv_auth_apply(struct kv_applying *a, struct view encoded)
+enum err kv_auth_apply(struct kv_applying *a, struct view encoded)
 {
     struct changing c = {.applying = a,
                          .metadata = &a->metadata->auth,
                          .roles.limit = BYTES_NO_LIMIT,
                          .permissions.limit = BYTES_NO_LIMIT,
                          .value.limit = BYTES_NO_LIMIT};
-    int err = auth_change_decode(encoded, &c.change) == 0 ? apply(&c) : ERR_CORRUPT;
+    enum err err = auth_change_decode(encoded, &c.change) == 0 ? apply(&c) : ERR_CORRUPT;
 
     if (a->result->auth != AUTH_DONE) {
         CHECK(!c.has_changed);

@@ -5,7 +5,7 @@
 #include "store/kv/kv_private.h"
 #include "wire/auth/auth_update.h"
 
-static int open_cursor(struct env *env, MDB_txn *txn, MDB_cursor **out)
+static enum err open_cursor(struct env *env, MDB_txn *txn, MDB_cursor **out)
 {
     return env_error(env, mdb_cursor_open(txn, env_table(env, AUTH_RECORDS), out));
 }
@@ -17,13 +17,13 @@ static struct view view_of_val(MDB_val v)
 
 /* ---- in the open transaction ---- */
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct kv_store *s = context;
     const bool is_after = (flags & KV_AUTH_AFTER) != 0;
     MDB_val found = env_val(key), data;
     MDB_cursor *c = NULL;
-    int err = open_cursor(s->env, s->open.txn, &c);
+    enum err err = open_cursor(s->env, s->open.txn, &c);
 
     if (err != 0)
         return err;
@@ -36,12 +36,12 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
 }
 
 /* `flags`: of mdb_cursor_put. */
-static int write_row(struct env *env, MDB_txn *txn, const struct record *r, unsigned flags)
+static enum err write_row(struct env *env, MDB_txn *txn, const struct record *r, unsigned flags)
 {
     MDB_val key = env_val(r->key);
     MDB_cursor *c = NULL;
     uint64_t sum = 0; /* the caller counts */
-    const int err = open_cursor(env, txn, &c);
+    const enum err err = open_cursor(env, txn, &c);
     int rc = 0;
 
     if (err != 0)
@@ -59,7 +59,7 @@ static int write_row(struct env *env, MDB_txn *txn, const struct record *r, unsi
 
 /* These records have a bound of their own. So like a deletion this may take the store's reserve,
  * and -max-db-size never holds up a revocation. */
-static int write_change(void *context, const struct record *r)
+static enum err write_change(void *context, const struct record *r)
 {
     struct kv_store *s = context;
 
@@ -73,7 +73,7 @@ struct kv_auth_table kv_auth_table_of_store(struct kv_store *s)
     return (struct kv_auth_table){s, find, write_change};
 }
 
-int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r)
+enum err kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r)
 {
     return write_row(env, txn, r, MDB_APPEND);
 }
@@ -99,13 +99,13 @@ static bool is_intact(const struct walking *w, MDB_val key, const MDB_val *data,
     return kv_record_split(view_of_val(key), data, out) == 0 && auth_record_decode(out->key, out->value, &decoded) == 0;
 }
 
-static int walk(const struct walking *w, kv_auth_visitor *visit, void *context)
+static enum err walk(const struct walking *w, kv_auth_visitor *visit, void *context)
 {
     struct auth_totals totals = {0, 0};
     struct view last = {NULL, 0};
     MDB_cursor *c = NULL;
     uint64_t count = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (w->metadata->format < FORMAT_USERS)
         return 0;
@@ -130,10 +130,10 @@ static int walk(const struct walking *w, kv_auth_visitor *visit, void *context)
     return auth_totals_equal(totals, w->metadata->auth.totals) ? 0 : ERR_CORRUPT;
 }
 
-int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context)
+enum err kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context)
 {
     const struct walking w = {t->store->env, t->reader->txn, t->reader, &t->state.metadata};
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(w.env);
     err = walk(&w, visit, context);
@@ -141,10 +141,10 @@ int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *conte
     return err;
 }
 
-static int visit_published(struct kv_store *s, kv_auth_visitor *visit, void *context)
+static enum err visit_published(struct kv_store *s, kv_auth_visitor *visit, void *context)
 {
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
 
     if (err == 0)
         err = kv_auth_visit_all(t, visit, context);
@@ -152,16 +152,16 @@ static int visit_published(struct kv_store *s, kv_auth_visitor *visit, void *con
     return err;
 }
 
-static int add_to_list(void *records, const struct record *r)
+static enum err add_to_list(void *records, const struct record *r)
 {
     auth_update_add(records, r);
     return 0;
 }
 
-int kv_store_read_auth(struct kv_store *s, struct bytes *records)
+enum err kv_store_read_auth(struct kv_store *s, struct bytes *records)
 {
     const struct walking w = {s->env, s->open.txn, NULL, &s->open.state.metadata};
-    int err = 0;
+    enum err err = 0;
 
     if (s->open.txn == NULL)
         return visit_published(s, add_to_list, records);
@@ -171,15 +171,15 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
     return err;
 }
 
-static int count_record(void *count, const struct record *)
+static enum err count_record(void *count, const struct record *)
 {
     (*(unsigned *)count)++;
     return 0;
 }
 
-int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
+enum err kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
 {
-    int err = 0;
+    enum err err = 0;
 
     *checked = 0;
     err = visit_published(s, count_record, checked);

@@ -9,12 +9,12 @@
 #include "store/kv/kv_txn.h"
 
 /* A SET, SET_TTL or DELETE. */
-static int apply_one(struct kv_applying *a, const struct command *c)
+static enum err apply_one(struct kv_applying *a, const struct command *c)
 {
     /* Without a condition a corrupt record can be replaced or deleted. */
     unsigned flags = c->condition != COMMAND_ALWAYS ? KV_FIND_VERIFIED : 0;
     struct record old;
-    int err = kv_applying_find(a, c->key, flags, &old);
+    enum err err = kv_applying_find(a, c->key, flags, &old);
 
     if (err != 0)
         return err;
@@ -26,11 +26,11 @@ static int apply_one(struct kv_applying *a, const struct command *c)
 }
 
 /* The record gets a new hash, so corruption of it must be found before. */
-static int apply_renewal(struct kv_applying *a, const struct command *c)
+static enum err apply_renewal(struct kv_applying *a, const struct command *c)
 {
     const unsigned flags = KV_FIND_VERIFIED | (c->op == COMMAND_RENEW_LEASE ? KV_FIND_LEASE : 0);
     struct record old;
-    int err = kv_applying_find(a, c->key, flags, &old);
+    enum err err = kv_applying_find(a, c->key, flags, &old);
 
     if (err != 0)
         return err;
@@ -42,10 +42,10 @@ static int apply_renewal(struct kv_applying *a, const struct command *c)
     return kv_applying_renew(a, c->key, &old);
 }
 
-static int set_record(struct kv_applying *a, const struct record *r)
+static enum err set_record(struct kv_applying *a, const struct record *r)
 {
     struct record old;
-    int err = kv_applying_find(a, r->key, r->is_lease ? KV_FIND_LEASE : 0, &old);
+    enum err err = kv_applying_find(a, r->key, r->is_lease ? KV_FIND_LEASE : 0, &old);
 
     if (err != 0)
         return err;
@@ -54,7 +54,7 @@ static int set_record(struct kv_applying *a, const struct record *r)
 
 /* The leader sorts the records, so those of one key are neighbours. Only the last of them is set,
  * so that the key has one change. */
-static int apply_many(struct kv_applying *a, struct view records)
+static enum err apply_many(struct kv_applying *a, struct view records)
 {
     struct record pending, next;
 
@@ -67,7 +67,7 @@ static int apply_many(struct kv_applying *a, struct view records)
         if (command_part_take(&records, &next) != 0)
             return ERR_CORRUPT;
         if (!view_equal(pending.key, next.key)) {
-            int err = set_record(a, &pending);
+            enum err err = set_record(a, &pending);
 
             if (err != 0)
                 return err;
@@ -77,7 +77,7 @@ static int apply_many(struct kv_applying *a, struct view records)
     return set_record(a, &pending);
 }
 
-static int apply(struct kv_applying *a, const struct command *c)
+static enum err apply(struct kv_applying *a, const struct command *c)
 {
     switch (c->op) {
     case COMMAND_SET:
@@ -125,9 +125,9 @@ static bool comes_too_early(const struct kv_applying *a, const struct command *c
     return c->op != COMMAND_FORMAT && command_format(a->entry) > a->metadata->format;
 }
 
-int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
-                     struct metadata *metadata, struct changes *changes, struct bytes *output,
-                     struct command_result *result)
+enum err kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
+                          struct metadata *metadata, struct changes *changes, struct bytes *output,
+                          struct command_result *result)
 {
     struct kv_applying a = {
         .tables = tables,
@@ -141,7 +141,7 @@ int kv_command_apply(const struct kv_tables *tables, const struct entry *e, cons
         .origin = c->envelope.origin,
         .history_limit = c->has_envelope ? c->envelope.history_limit : UINT64_MAX,
     };
-    int err = 0;
+    enum err err = 0;
 
     CHECK(!command_is_restore(c));
     *result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = a.index};

@@ -3,6 +3,7 @@
 #ifndef STORE_KV_KV_COMMAND_H
 #define STORE_KV_KV_COMMAND_H
 
+#include "base/err.h"
 #include "raft/raft.h"
 #include "store/kv/kv_tables.h"
 #include "wire/changes.h"
@@ -17,8 +18,8 @@
  * waits for the result, `output` is NULL. The effect on the keys is then the same, but the steps
  * that serve only the response are not evaluated: READ steps, and comparisons that the transaction
  * skips. */
-int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
-                     struct metadata *metadata, struct changes *changes, struct bytes *output,
-                     struct command_result *result);
+enum err kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
+                          struct metadata *metadata, struct changes *changes, struct bytes *output,
+                          struct command_result *result);
 
 #endif

@@ -131,7 +131,7 @@ static uintptr_t leaf_of(const struct kv_copies *c, struct view key)
 
 /* Counts the leaf that a seek has reached, unless it was the last one counted. `err` is the result
  * of the seek. The leaf of a long key or a queued creation is not known, so it always counts. */
-static void add_leaf(struct kv_copies *c, int err)
+static void add_leaf(struct kv_copies *c, enum err err)
 {
     const struct view key = c->cursors.records.key;
     const uintptr_t leaf = err == 0 ? leaf_of(c, key) : AFTER_LAST_LEAF;
@@ -146,9 +146,9 @@ static void add_leaf(struct kv_copies *c, int err)
 }
 
 /* 0 or ERR_NOT_FOUND as of key_cursor_seek. After any other error the worst case is counted. */
-static int seek(struct kv_copies *c, struct view key)
+static enum err seek(struct kv_copies *c, struct view key)
 {
-    const int err = may_work(c, KV_FIND_WORK) ? queue_cursor_seek(&c->keys, key, QUEUE_EXISTING) : ERR_TIMEOUT;
+    const enum err err = may_work(c, KV_FIND_WORK) ? queue_cursor_seek(&c->keys, key, QUEUE_EXISTING) : ERR_TIMEOUT;
 
     c->is_at_deleted = false;
     c->is_at_replaced = false;
@@ -163,7 +163,7 @@ static int seek(struct kv_copies *c, struct view key)
     return err;
 }
 
-static int move_on(struct kv_copies *c)
+static enum err move_on(struct kv_copies *c)
 {
     return may_work(c, KV_KEY_WORK) ? queue_cursor_step(&c->keys) : ERR_TIMEOUT;
 }
@@ -208,7 +208,7 @@ static void add_replaced_row(struct kv_copies *c, const struct txn_step *put)
 static void add_put(struct kv_copies *c, const struct txn_step *put)
 {
     const struct key_state *at = &c->keys.at;
-    const int err = continue_replacing(c, put->key) ? 0 : seek(c, put->key);
+    const enum err err = continue_replacing(c, put->key) ? 0 : seek(c, put->key);
 
     c->has_puts = true;
     add_tails(c, put->key);
@@ -263,7 +263,7 @@ void kv_copies_add_delete(struct kv_copies *c, struct view key)
 static void add_range(struct kv_copies *c, const struct txn_step *range)
 {
     const struct key_state *at = &c->keys.at;
-    int err = seek(c, range->key);
+    enum err err = seek(c, range->key);
 
     c->places.records += 2;
     c->has_index_place = false;
@@ -285,7 +285,7 @@ static void add_keys_of_lease(struct kv_copies *c, uint64_t lease)
 {
     const uint64_t index_places = c->places.index + 2;
     struct leased_key found = {.lease = lease};
-    int err = may_work(c, KV_FIND_WORK) ? kv_read_txn_seek_leased(c->txn, found, &found) : ERR_TIMEOUT;
+    enum err err = may_work(c, KV_FIND_WORK) ? kv_read_txn_seek_leased(c->txn, found, &found) : ERR_TIMEOUT;
 
     while (err == 0 && found.lease == lease) {
         kv_copies_add_delete(c, found.key);

@@ -10,11 +10,11 @@
 /* A key alone cannot be verified, and a corrupt one may end a count too early or too late. So a
  * search, which verifies the records on both sides of the range's end, has to agree with the count
  * on the first key beyond the range. Empty: there is none. */
-static int confirm_end(const struct kv_tables *tables, struct view end, struct view beyond)
+static enum err confirm_end(const struct kv_tables *tables, struct view end, struct view beyond)
 {
     uint8_t copy[RECORD_KEY_MAX]; /* the search ends the validity of the view */
     struct record found;
-    int err = 0;
+    enum err err = 0;
 
     if (view_equal(end, TXN_END_OF_KEYS))
         return 0;
@@ -34,12 +34,12 @@ static bool is_before_end(struct key_span keys, struct view key)
     return view_equal(keys.end, TXN_END_OF_KEYS) || view_compare(key, keys.end) < 0;
 }
 
-int kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out)
+enum err kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out)
 {
     const unsigned flags = KV_FIND_FROM | KV_FIND_KEY;
     uint64_t count = 0;
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(!key_span_is_single(keys));
     if (!is_before_end(keys, keys.key)) {
@@ -67,7 +67,8 @@ static int growth_of(const struct history_row *row)
     return is_there - was_there;
 }
 
-int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision, struct key_count *count)
+enum err kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision,
+                       struct key_count *count)
 {
     const raft_index last = MAX(revision, count->revision);
     struct history_position next = {MIN(revision, count->revision) + 1, 0};
@@ -75,7 +76,7 @@ int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_ind
 
     while (next.revision <= last) {
         struct history_row row;
-        const int err = kv_rows_take(&tables->rows, &next, &row);
+        const enum err err = kv_rows_take(&tables->rows, &next, &row);
 
         if (err == ERR_NOT_FOUND)
             break;

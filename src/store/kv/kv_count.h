@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
 
@@ -15,10 +16,11 @@ struct key_count {
     uint64_t keys;
 };
 
-int kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out);
+enum err kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out);
 /* Updates *count to the number of keys as of `revision`, which may be earlier or later than
  * count->revision. It reads the history rows between the two revisions, so the tables must still
  * have those rows. */
-int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision, struct key_count *count);
+enum err kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision,
+                       struct key_count *count);
 
 #endif

@@ -23,7 +23,7 @@ struct deciding {
 
 /* The decider reads only single keys, and has no index of leases. So a range is an error, which
  * leaves the entry to the applier. So is a lease, unless a put only attaches a key to it. */
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct deciding *d = context;
     bool is_range = (flags & KV_FIND_FROM) != 0, is_lease = (flags & KV_FIND_LEASE) != 0;
@@ -71,7 +71,7 @@ static bool is_about_single_keys(enum command_op op)
 static bool begin(struct deciding *d, const struct metadata *before)
 {
     struct kv_as_of as_of = {};
-    int err = kv_store_as_of(d->store, &as_of);
+    enum err err = kv_store_as_of(d->store, &as_of);
 
     d->metadata = (struct metadata){
         .format = before->format, .store_revision = as_of.store_revision, .latest_ms = before->latest_ms};

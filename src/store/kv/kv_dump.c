@@ -50,21 +50,21 @@ static bool needs_pause(struct dumping *d)
     return d->pauses_left > 0;
 }
 
-static int write_full_piece(struct dumping *d)
+static enum err write_full_piece(struct dumping *d)
 {
     if (d->encoder.out->size < DUMP_FILE_PIECE)
         return 0;
     const bool pauses = needs_pause(d);
     dump_file_set_pace(d->file, pauses ? DUMP_FILE_WAITS : DUMP_FILE_OVERLAPS);
 
-    const int err = dump_file_append(d->file, d->encoder.out, d->cancel);
+    const enum err err = dump_file_append(d->file, d->encoder.out, d->cancel);
     if (err == 0 && pauses)
         kv_dump_pause(d->piece_began, d->cancel);
     d->piece_began = clock_now_ms();
     return err;
 }
 
-static int write_row(void *context, const struct history_row *row, const struct record *old)
+static enum err write_row(void *context, const struct history_row *row, const struct record *old)
 {
     struct dumping *d = context;
 
@@ -72,7 +72,7 @@ static int write_row(void *context, const struct history_row *row, const struct 
     return write_full_piece(d);
 }
 
-static int write_auth(void *context, const struct record *r)
+static enum err write_auth(void *context, const struct record *r)
 {
     struct dumping *d = context;
 
@@ -82,18 +82,18 @@ static int write_auth(void *context, const struct record *r)
 
 /* Replaces *r, which is all zero at first, by the record that follows it: the keys, then the
  * leases. */
-static int next_record(struct kv_read_txn *t, struct record *r)
+static enum err next_record(struct kv_read_txn *t, struct record *r)
 {
     if (r->is_lease)
         return kv_read_txn_next_lease(t, r->key, r);
-    const int err = kv_read_txn_next(t, r);
+    const enum err err = kv_read_txn_next(t, r);
     return err == ERR_NOT_FOUND ? kv_read_txn_next_lease(t, view_of(NULL, 0), r) : err;
 }
 
-static int write_records(struct dumping *d, struct kv_read_txn *t)
+static enum err write_records(struct dumping *d, struct kv_read_txn *t)
 {
     struct record record = {};
-    int err = kv_read_txn_seek(t, view_of(NULL, 0), false);
+    enum err err = kv_read_txn_seek(t, view_of(NULL, 0), false);
 
     while (err == 0) {
         err = next_record(t, &record);
@@ -125,8 +125,8 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
 }
 
 /* Closes the read transaction as soon as the last record is encoded. */
-static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
-                   enum dump_kind kind, enum auth_mode auth, struct dump_id *out)
+static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
+                        enum dump_kind kind, enum auth_mode auth, struct dump_id *out)
 {
     struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
     struct kv_read_txn *t = NULL;
@@ -135,7 +135,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     struct dumping d = {
         .file = file, .cancel = cancel, .piece_began = clock_now_ms(), .store = s, .steps = kv_store_steps(s)};
     uint64_t sum = 0;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
 
     if (err == 0)
         err = kv_read_position(s, t->reader->txn, &p);
@@ -185,8 +185,8 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     return err;
 }
 
-int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
-                    struct dump_file *file, const atomic_bool *cancel, struct dump_id *out)
+enum err kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
+                         struct dump_file *file, const atomic_bool *cancel, struct dump_id *out)
 {
     return dump_to(s, cluster, file, cancel, scope == BACKUP_WITH_USERS ? DUMP_OF_KEYS_AND_USERS : DUMP_OF_KEYS, auth,
                    out);
@@ -194,12 +194,12 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
 
 /* A file that turns out not to fit would first fill the disk, and make the member reject writes and
  * drop its history. So a snapshot that may not fit is measured first. */
-static int check_space(struct kv_store *s, uint64_t cluster, const atomic_bool *cancel, uint64_t *required)
+static enum err check_space(struct kv_store *s, uint64_t cluster, const atomic_bool *cancel, uint64_t *required)
 {
     const uint64_t available = env_disk_free(s->env);
     struct dump_file *counter = NULL;
     struct dump_id id;
-    int err = 0;
+    enum err err = 0;
 
     if (available > 2 * (kv_store_used(s) + kv_store_history_used(s) + s->queue_committed) + DUMP_FILE_RESERVE)
         return 0;
@@ -212,12 +212,12 @@ static int check_space(struct kv_store *s, uint64_t cluster, const atomic_bool *
     return ERR_NO_SPACE;
 }
 
-int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
-                  struct dump_id *out)
+enum err kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path,
+                       const atomic_bool *cancel, struct dump_id *out)
 {
     struct dump_file *file = dump_file_new(fresh);
     struct dump_id id;
-    int err = check_space(s, cluster, cancel, &out->size);
+    enum err err = check_space(s, cluster, cancel, &out->size);
 
     if (err == 0)
         err = dump_file_create(file);
@@ -236,18 +236,18 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 /* ---- from a file ---- */
 
 /* Writes a position that the log need not have: a start then resets the log. */
-static int put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
+static enum err put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
-    const int err = kv_put_state(s, txn, state);
+    const enum err err = kv_put_state(s, txn, state);
 
     return err == 0 ? env_numbers_put(s->env, txn, "installed", &state->applied.index, 1) : err;
 }
 
 /* Writes position and members, which do not come from the log, and notes them in *state. */
-static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
+static enum err put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
 {
     struct bytes members = {.limit = MEMBERS_SIZE_MAX};
-    int err = 0;
+    enum err err = 0;
 
     state->applied = p->applied;
     state->metadata = p->metadata;
@@ -270,7 +270,8 @@ struct loading {
     struct kv_usage usage; /* once all is loaded */
 };
 
-static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, const struct record *r)
+static enum err load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial,
+                            const struct record *r)
 {
     const struct kv_leases leases = {.env = l->fresh,
                                      .txn = live->records.table.txn,
@@ -287,13 +288,13 @@ static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cur
 
 /* Loads the rows of the history up to the offset `end` of the file. A store that is made from a
  * backup begins without history, so it passes over those of a snapshot. */
-static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
+static enum err load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
 {
     struct kv_row_writer writer = {};
     const struct kv_row_sink sink = {l->fresh, txn, &writer, &l->state.stream_end, false};
     struct history_row row;
     struct record old;
-    int err = 0;
+    enum err err = 0;
 
     if (l->as->metadata.kept.bytes == 0)
         return 0;
@@ -305,10 +306,10 @@ static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
 }
 
 /* The same for users, roles and rate limits. */
-static int load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
+static enum err load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
 {
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     if (l->as->metadata.auth.totals.bytes == 0)
         return 0;
@@ -320,13 +321,13 @@ static int load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
  * writes position and members. TABLE_1 becomes the live table. */
-static int load_piece(struct loading *l)
+static enum err load_piece(struct loading *l)
 {
     uint64_t end = l->r->offset + DUMP_FILE_PIECE;
     struct record record;
     struct kv_cursors live, partial;
     MDB_txn *txn;
-    int err = env_write_begin(l->fresh, &txn);
+    enum err err = env_write_begin(l->fresh, &txn);
 
     if (err != 0)
         return err;
@@ -359,7 +360,7 @@ static bool shares_disk(const struct loading *l)
 }
 
 /* Keeps the sync at the end short. */
-static int write_out(const struct loading *l, unsigned pieces)
+static enum err write_out(const struct loading *l, unsigned pieces)
 {
     if (pieces % KV_LOAD_SYNC_PIECES == 0)
         return env_sync(l->fresh);
@@ -367,9 +368,9 @@ static int write_out(const struct loading *l, unsigned pieces)
 }
 
 /* Loads all records; only the trailer shows whether the snapshot is valid. */
-static int load_all(struct loading *l)
+static enum err load_all(struct loading *l)
 {
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned pieces = 1; err == 0 && !l->r->ended; pieces++) {
         uint64_t began = clock_now_ms();
@@ -388,10 +389,10 @@ static int load_all(struct loading *l)
     return err;
 }
 
-static int replace(struct loading *l)
+static enum err replace(struct loading *l)
 {
     struct kv_store *s = l->store;
-    int err = env_open_shadow(s->env, &l->fresh);
+    enum err err = env_open_shadow(s->env, &l->fresh);
 
     CHECK(s->open.txn == NULL);
     l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = l->r->header.restoring};
@@ -414,10 +415,10 @@ static int replace(struct loading *l)
     return atomic_load(&s->quarantined) ? kv_store_end_quarantine(s) : 0;
 }
 
-int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel)
+enum err kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel)
 {
     struct dump_file *file = dump_file_new(path);
-    int err = dump_file_open(file, NULL);
+    enum err err = dump_file_open(file, NULL);
     struct reader *r = dump_file_reader(file);
     const struct dump_header *h = &r->header;
 
@@ -451,7 +452,7 @@ void kv_store_remove_snapshot(struct kv_store *s, const char *path)
     close(fd);
 }
 
-int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as)
+enum err kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as)
 {
     if (backup->header.restoring != 0)
         reader_fail(backup, ERR_FORMAT, DUMP_NO_BACKUP);
@@ -465,16 +466,16 @@ struct moving {
     const struct kv_position *as;
 };
 
-static int write_move(void *context, MDB_txn *txn)
+static enum err write_move(void *context, MDB_txn *txn)
 {
     const struct moving *m = context;
 
     return put_installed(m->store, txn, m->as, &m->store->state);
 }
 
-int kv_store_move(struct kv_store *s, const struct kv_position *as)
+enum err kv_store_move(struct kv_store *s, const struct kv_position *as)
 {
-    const int err = env_write(s->env, write_move, &(struct moving){s, as});
+    const enum err err = env_write(s->env, write_move, &(struct moving){s, as});
 
     s->needs_trim = metadata_has_history(&as->metadata);
     return err == 0 ? env_sync(s->env) : err;
@@ -485,18 +486,18 @@ struct bumping {
     const struct kv_state *state;
 };
 
-static int write_bump(void *context, MDB_txn *txn)
+static enum err write_bump(void *context, MDB_txn *txn)
 {
     const struct bumping *l = context;
 
     return put_position(l->store, txn, l->state);
 }
 
-int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
+enum err kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 {
     struct kv_state state = s->state;
     struct command c;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(s->open.txn == NULL);
     CHECK(command_decode(entry_payload(e), &c) == 0);

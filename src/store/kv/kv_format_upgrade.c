@@ -6,13 +6,13 @@
 
 /* Moves the first lease of `from`. ERR_NOT_FOUND: none is left. A corrupt one is ERR_CORRUPT, since
  * its new record would have a hash that fits the corruption. */
-static int transfer_first(const struct kv_leases *from, const struct kv_leases *to, struct bytes *copy)
+static enum err transfer_first(const struct kv_leases *from, const struct kv_leases *to, struct bytes *copy)
 {
     struct key_change deletion = {.kind = KEY_DELETED};
     struct view rest;
     struct record r;
     uint64_t sum = 0; /* the two writes cancel each other */
-    int err = kv_leases_find(from, view_of(NULL, 0), KV_FIND_FROM | KV_FIND_VERIFIED, &r);
+    enum err err = kv_leases_find(from, view_of(NULL, 0), KV_FIND_FROM | KV_FIND_VERIFIED, &r);
 
     if (err != 0)
         return err;
@@ -31,11 +31,11 @@ static struct kv_leases in_new_table(struct kv_leases l)
     return l;
 }
 
-static int transfer_all(struct kv_store *s, unsigned table)
+static enum err transfer_all(struct kv_store *s, unsigned table)
 {
     const struct kv_leases from = kv_open_leases(s, table), to = in_new_table(from);
     struct bytes copy = {.limit = BYTES_NO_LIMIT};
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0) {
         kv_count_step(s);
@@ -47,17 +47,17 @@ static int transfer_all(struct kv_store *s, unsigned table)
 
 /* Into their own tables; their hashes stay. A restore in progress loses none, because its later
  * parts count the records before them. */
-static int move_leases(struct kv_store *s)
+static enum err move_leases(struct kv_store *s)
 {
-    const int err = transfer_all(s, TABLE_1);
+    const enum err err = transfer_all(s, TABLE_1);
 
     return err == 0 ? transfer_all(s, TABLE_2) : err;
 }
 
-int kv_change_tables(struct kv_store *s, unsigned format)
+enum err kv_change_tables(struct kv_store *s, unsigned format)
 {
     const unsigned before = s->open.state.metadata.format;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(format > before);
     err = env_put_format(s->env, s->open.txn, format); /* makes the tables that it brings */

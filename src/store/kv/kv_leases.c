@@ -16,7 +16,7 @@ static bool has_own_table(const struct kv_leases *l)
     return l->format >= FORMAT_HISTORY;
 }
 
-static int open_cursor(const struct kv_leases *l, MDB_cursor **out)
+static enum err open_cursor(const struct kv_leases *l, MDB_cursor **out)
 {
     const unsigned table = has_own_table(l) ? LEASE_RECORDS + l->table : l->table;
 
@@ -31,7 +31,7 @@ static MDB_val stored_key(const struct kv_leases *l, struct view key, uint8_t bu
 }
 
 /* The reverse. ERR_NOT_FOUND: it is a client's key. */
-static int key_of_stored(const struct kv_leases *l, struct view stored, struct view *key)
+static enum err key_of_stored(const struct kv_leases *l, struct view stored, struct view *key)
 {
     struct record_name name = {.key = stored, .is_lease = true};
 
@@ -47,11 +47,11 @@ static int key_of_stored(const struct kv_leases *l, struct view stored, struct v
 }
 
 /* Moves the cursor, and reads the lease there. ERR_NOT_FOUND: there is none, or a client's key. */
-static int move(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out,
-                uint64_t *hash)
+static enum err move(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out,
+                     uint64_t *hash)
 {
     MDB_val data;
-    int err = env_error(l->env, mdb_cursor_get(c, &key, &data, op));
+    enum err err = env_error(l->env, mdb_cursor_get(c, &key, &data, op));
 
     if (err == 0)
         err = key_of_stored(l, view_of(key.mv_data, key.mv_size), &out->key);
@@ -66,22 +66,23 @@ static int move(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_curso
 
 /* ---- finding ---- */
 
-static int move_verified(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out)
+static enum err move_verified(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op,
+                              struct record *out)
 {
     uint64_t hash = 0;
-    int err = move(l, c, key, op, out, &hash);
+    enum err err = move(l, c, key, op, out, &hash);
 
     return err == 0 ? kv_record_verify(out, hash) : err;
 }
 
 /* LMDB has no checksums, so with a flipped bit in a key it looks in the wrong place. Then one of
  * the two neighbours of that place is corrupt or out of order. */
-static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view key)
+static enum err confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view key)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
     const MDB_val stored = stored_key(l, key, buffer);
     struct record neighbour;
-    int err = move_verified(l, c, stored, MDB_SET_RANGE, &neighbour);
+    enum err err = move_verified(l, c, stored, MDB_SET_RANGE, &neighbour);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
@@ -93,11 +94,12 @@ static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view 
     return view_compare(neighbour.key, key) < 0 ? ERR_NOT_FOUND : ERR_CORRUPT;
 }
 
-static int find_from(const struct kv_leases *l, MDB_cursor *c, struct view from, struct record *out, uint64_t *hash)
+static enum err find_from(const struct kv_leases *l, MDB_cursor *c, struct view from, struct record *out,
+                          uint64_t *hash)
 {
     uint8_t min[RECORD_LEASE_KEY_SIZE] = {}, buffer[OLD_LEASE_KEY_SIZE];
     MDB_val stored;
-    int err = 0;
+    enum err err = 0;
 
     if (from.size > 0)
         memcpy(min, from.data, MIN(from.size, sizeof min));
@@ -109,13 +111,13 @@ static int find_from(const struct kv_leases *l, MDB_cursor *c, struct view from,
     return err;
 }
 
-int kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out)
+enum err kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out)
 {
     const bool is_range = (flags & KV_FIND_FROM) != 0;
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
     MDB_cursor *c = NULL;
     uint64_t hash = 0;
-    int err = open_cursor(l, &c);
+    enum err err = open_cursor(l, &c);
 
     if (err != 0)
         return err;
@@ -165,13 +167,13 @@ static int update_index(const struct kv_leases *l, const struct record *old, con
     return rc;
 }
 
-static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_change *change, uint64_t *sum)
+static enum err write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_change *change, uint64_t *sum)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
     const MDB_val key = stored_key(l, change->record.key, buffer);
     struct record old = {};
     uint64_t old_hash = 0;
-    const int err = move(l, c, key, MDB_SET_KEY, &old, &old_hash);
+    const enum err err = move(l, c, key, MDB_SET_KEY, &old, &old_hash);
     int rc = 0;
 
     if (err != 0 && err != ERR_NOT_FOUND)
@@ -186,10 +188,10 @@ static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_c
     return env_error(l->env, rc);
 }
 
-int kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum)
+enum err kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum)
 {
     MDB_cursor *c = NULL;
-    int err = open_cursor(l, &c);
+    enum err err = open_cursor(l, &c);
 
     if (err == 0)
         err = write_at(l, c, change, sum);
@@ -197,11 +199,11 @@ int kv_leases_write(const struct kv_leases *l, const struct key_change *change, 
     return err;
 }
 
-int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum)
+enum err kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
     MDB_cursor *c = NULL;
-    const int err = open_cursor(l, &c);
+    const enum err err = open_cursor(l, &c);
     int rc = 0;
 
     if (err != 0)
@@ -213,14 +215,14 @@ int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t
     return rc == MDB_KEYEXIST ? ERR_EXISTS : env_error(l->env, rc);
 }
 
-int kv_leases_clear(const struct kv_leases *l)
+enum err kv_leases_clear(const struct kv_leases *l)
 {
     if (!has_own_table(l))
         return 0;
     return env_error(l->env, mdb_drop(l->txn, env_table(l->env, LEASE_RECORDS + l->table), 0));
 }
 
-int kv_leases_count(const struct kv_leases *l, uint64_t *count)
+enum err kv_leases_count(const struct kv_leases *l, uint64_t *count)
 {
     *count = 0;
     return has_own_table(l) ? env_count(l->env, l->txn, LEASE_RECORDS + l->table, count) : 0;

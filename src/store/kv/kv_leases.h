@@ -4,6 +4,7 @@
 #ifndef STORE_KV_KV_LEASES_H
 #define STORE_KV_KV_LEASES_H
 
+#include "base/err.h"
 #include "store/lmdb/env.h"
 #include "wire/changes.h"
 #include "wire/record.h"
@@ -21,15 +22,15 @@ struct kv_leases {
 /* Looks up the lease whose record has this `key` (record_lease_key). `flags` are the KV_FIND_ flags
  * of kv_tables.h. With KV_FIND_FROM, `key` is only a lower bound, and may have any size. After
  * ERR_CORRUPT, out->key is the key of the corrupt lease, if that key could be read. */
-int kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out);
+enum err kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out);
 /* Sets or deletes a lease, and updates *sum, the sum of the hashes of all records. */
-int kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum);
+enum err kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum);
 /* Adds a lease at the end of the table, and adds its hash to *sum. Returns ERR_EXISTS unless the
  * lease's key is greater than the keys of all existing leases. */
-int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum);
+enum err kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum);
 /* These functions delete all leases, and count the leases. They work only from format 5 on, where
  * leases have their own table. In earlier formats they do nothing, and the count is 0. */
-int kv_leases_clear(const struct kv_leases *l);
-int kv_leases_count(const struct kv_leases *l, uint64_t *count);
+enum err kv_leases_clear(const struct kv_leases *l);
+enum err kv_leases_count(const struct kv_leases *l, uint64_t *count);
 
 #endif

@@ -149,13 +149,13 @@ static bool descends(const struct scan *scan)
 }
 
 /* Records the result of a lookup into scan->published. */
-static int note_published(struct scan *scan, int err)
+static enum err note_published(struct scan *scan, enum err err)
 {
     scan->state = err == 0 ? PUBLISHED_AHEAD : PUBLISHED_ENDED;
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int begin_scan(struct kv_overlay *o, struct view key, unsigned flags)
+static enum err begin_scan(struct kv_overlay *o, struct view key, unsigned flags)
 {
     struct scan *scan = &o->scan;
 
@@ -165,7 +165,7 @@ static int begin_scan(struct kv_overlay *o, struct view key, unsigned flags)
     return note_published(scan, o->published->find(o->published->context, key, flags, &scan->published));
 }
 
-static int read_published_ahead(struct kv_overlay *o)
+static enum err read_published_ahead(struct kv_overlay *o)
 {
     const struct kv_tables *t = o->published;
     struct scan *scan = &o->scan;
@@ -201,7 +201,7 @@ static int compare_sides(const struct scan *scan, const struct record *change)
 }
 
 /* Passes the next key of either side, even if it is deleted. */
-static int pass_key(struct kv_overlay *o, const struct record **out, bool *is_deleted)
+static enum err pass_key(struct kv_overlay *o, const struct record **out, bool *is_deleted)
 {
     struct scan *scan = &o->scan;
     const struct record *change = change_ahead(o);
@@ -226,13 +226,13 @@ static int pass_key(struct kv_overlay *o, const struct record **out, bool *is_de
     return 0;
 }
 
-static int continue_scan(struct kv_overlay *o, struct record *out)
+static enum err continue_scan(struct kv_overlay *o, struct record *out)
 {
     const struct record *next = NULL;
     bool is_deleted = true;
 
     while (is_deleted) {
-        int err = read_published_ahead(o);
+        enum err err = read_published_ahead(o);
 
         if (err == 0)
             err = pass_key(o, &next, &is_deleted);
@@ -243,11 +243,11 @@ static int continue_scan(struct kv_overlay *o, struct record *out)
     return 0;
 }
 
-static int find_in_order(struct kv_overlay *o, struct view key, unsigned flags, struct record *out)
+static enum err find_in_order(struct kv_overlay *o, struct view key, unsigned flags, struct record *out)
 {
     /* With other flags, the record that was read ahead might lack its value or its verification. */
     const bool continues = flags == (o->scan.flags | KV_FIND_NEXT);
-    int err = continues ? 0 : begin_scan(o, key, flags & ~KV_FIND_NEXT);
+    enum err err = continues ? 0 : begin_scan(o, key, flags & ~KV_FIND_NEXT);
 
     if (err == 0)
         err = continue_scan(o, out);
@@ -260,7 +260,7 @@ static int find_in_order(struct kv_overlay *o, struct view key, unsigned flags, 
 
 /* ---- struct kv_tables ---- */
 
-static int find_one(struct kv_overlay *o, struct view key, unsigned flags, struct record *out)
+static enum err find_one(struct kv_overlay *o, struct view key, unsigned flags, struct record *out)
 {
     const struct change *change = change_of(o, key);
 
@@ -273,7 +273,7 @@ static int find_one(struct kv_overlay *o, struct view key, unsigned flags, struc
     return 0;
 }
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     CHECK((flags & KV_FIND_LEASE) == 0);
     if ((flags & (KV_FIND_FROM | KV_FIND_BEFORE)) != 0)
@@ -291,8 +291,8 @@ const struct kv_tables *kv_overlay_tables(struct kv_overlay *o, const struct kv_
     return &o->tables;
 }
 
-int kv_overlay_run(struct kv_overlay *o, struct kv_read_txn *t, struct view steps, struct budget *budget,
-                   struct bytes *output, struct command_result *result)
+enum err kv_overlay_run(struct kv_overlay *o, struct kv_read_txn *t, struct view steps, struct budget *budget,
+                        struct bytes *output, struct command_result *result)
 {
     const struct kv_tables *tables = kv_read_txn_tables(t, budget);
     struct metadata metadata = *kv_read_txn_metadata(t);
@@ -312,7 +312,7 @@ static bool has_existed_since(const struct record *r, raft_index revision)
     return record_exists(r) && r->created <= revision;
 }
 
-int kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budget *budget)
+enum err kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budget *budget)
 {
     const struct kv_tables *published = kv_read_txn_tables(t, budget);
     const raft_index revision = kv_read_txn_metadata(t)->store_revision;
@@ -329,7 +329,7 @@ int kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budge
         if (has_existed_since(&change->record, revision))
             continue;
         if (!has_ended && view_compare(next.key, key) < 0) {
-            const int err = published->find(published->context, key, KV_FIND_FROM | KV_FIND_KEY, &next);
+            const enum err err = published->find(published->context, key, KV_FIND_FROM | KV_FIND_KEY, &next);
 
             if (err != 0 && err != ERR_NOT_FOUND)
                 return err;

@@ -21,6 +21,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
@@ -44,13 +45,13 @@ raft_index kv_overlay_last_change(const struct kv_overlay *o);
 const struct kv_tables *kv_overlay_tables(struct kv_overlay *o, const struct kv_tables *published);
 /* Works like kv_read_txn_run, as of U or the transaction's index, whichever is later. The steps may
  * read only the overlay's keys, and only revisions that it can serve. */
-int kv_overlay_run(struct kv_overlay *o, struct kv_read_txn *t, struct view steps, struct budget *budget,
-                   struct bytes *output, struct command_result *result);
+enum err kv_overlay_run(struct kv_overlay *o, struct kv_read_txn *t, struct view steps, struct budget *budget,
+                        struct bytes *output, struct command_result *result);
 
 /* kv_overlay_compare determines which changes add a key to the transaction's keys, and which remove
  * one. It passes on the errors of the lookups. Afterwards kv_overlay_growth returns the net number
  * of keys that the changes add within `keys`. */
-int kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budget *budget);
+enum err kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budget *budget);
 int64_t kv_overlay_growth(const struct kv_overlay *o, struct key_span keys);
 
 /* Returns the full TTL of the record's lease, if the overlay has the record and the grant of that

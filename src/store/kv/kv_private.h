@@ -2,6 +2,7 @@
 #ifndef STORE_KV_KV_PRIVATE_H
 #define STORE_KV_KV_PRIVATE_H
 
+#include "base/err.h"
 #include "store/kv/key_table.h"
 #include "store/kv/kv_leases.h"
 #include "store/kv/kv_recent.h"
@@ -244,10 +245,10 @@ static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
 void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsigned table);
 void kv_cursors_close(struct kv_cursors *c);
 /* Writes the record of a key, and adds its hash to *sum. It does not update the lease index. */
-int kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum);
+enum err kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum);
 /* Writes a record like kv_record_set, and also updates the lease index. Returns ERR_EXISTS unless
  * the key is greater than all existing keys. */
-int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
+enum err kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
 /* Writes a record under the LMDB key `key` with env_put, and adds its hash to *sum. */
 int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
 /* The header of a stored value, which precedes the client's bytes. */
@@ -258,19 +259,19 @@ struct kv_head {
 void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out);
 /* Decodes a record, and sets *hash to its stored hash without verifying it. Returns ERR_CORRUPT if
  * the data is too short. */
-int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
+enum err kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
 /* Verifies a record from kv_record_head against its hash. Returns 0 or ERR_CORRUPT. */
-int kv_record_verify(const struct record *r, uint64_t hash);
+enum err kv_record_verify(const struct record *r, uint64_t hash);
 /* Decodes and verifies a record, with kv_record_head and kv_record_verify. */
-int kv_record_split(struct view key, const MDB_val *data, struct record *out);
+enum err kv_record_split(struct view key, const MDB_val *data, struct record *out);
 /* Searches the lease index for the first key at or after `from` that is attached to `lease`. A
  * `lease` of 0 selects the keys that have their own TTL. *key is valid until the next use of the
  * index. */
-int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
+enum err kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
 /* Updates the lease index for a key whose record changes from `old` to `next`. */
-int kv_record_update_index(struct kv_cursors *c, const struct record *old, const struct record *next);
+enum err kv_record_update_index(struct kv_cursors *c, const struct record *old, const struct record *next);
 /* Completes the updates of the lease index. Call it before the transaction commits. */
-int kv_record_finish_index(struct kv_cursors *c);
+enum err kv_record_finish_index(struct kv_cursors *c);
 
 /* ---- kv_write_txn.c ---- */
 
@@ -288,13 +289,13 @@ bool kv_queue_is_too_long(const struct kv_store *s);
 /* Sets up s->open.queue for a transaction that has just begun. */
 void kv_queue_begin(struct kv_store *s);
 /* Writes the key that was found last to the queue or the table, and adds its hash to the sum. */
-int kv_queue_write(struct kv_store *s, const struct key_change *change);
+enum err kv_queue_write(struct kv_store *s, const struct key_change *change);
 
 /* ---- kv_merge.c ---- */
 
 /* Merges the part of the queue that is due, and writes the rest to LMDB. Call it before committing
  * a transaction that has entries. In a transaction without entries, it merges one slice. */
-int kv_merge(struct kv_store *s);
+enum err kv_merge(struct kv_store *s);
 
 /* ---- kv_rows.c ---- */
 
@@ -316,19 +317,19 @@ struct kv_row_sink {
 void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash);
 uint64_t kv_rows_held_bytes(const struct kv_row_writer *w);
 /* Writes the buffered history rows to LMDB. Call it before the transaction commits. */
-int kv_rows_flush(struct kv_row_sink sink);
+enum err kv_rows_flush(struct kv_row_sink sink);
 /* Writes the buffered history rows to LMDB if there are many. Call it after writing a key, when no
  * view of a record is in use. */
-int kv_rows_flush_if_many(struct kv_store *s);
+enum err kv_rows_flush_if_many(struct kv_store *s);
 void kv_rows_clear(struct kv_row_writer *w);
 /* Writes the buffered history rows of the open transaction to LMDB, and deletes some of the rows
  * below the compact revision. Sets *has_more if more such rows remain. */
-int kv_rows_finish(struct kv_store *s, bool *has_more);
+enum err kv_rows_finish(struct kv_store *s, bool *has_more);
 /* kv_rows_visit_all passes each row from the compact revision on, with its old record, to `visit`,
  * until that returns an error. It returns ERR_CORRUPT if a row is corrupt, or if the rows do not
  * add up to the totals in the store's metadata. */
-typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
-int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
+typedef enum err kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
+enum err kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
 /* Returns the bytes that the history uses, in its table of rows and its table of replaced
  * records. */
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn);
@@ -339,25 +340,25 @@ uint64_t kv_rows_used(struct env *e, MDB_txn *txn);
 struct kv_auth_table kv_auth_table_of_store(struct kv_store *s);
 /* Adds a record to the table of users, roles and rate limits. Its key must be greater than all
  * existing keys. */
-int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
+enum err kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
 /* kv_auth_visit_all passes each intact user, role and rate limit record to `visit`, until that
  * returns an error. At the end it returns ERR_CORRUPT if the records do not add up to the totals in
  * the store's metadata. */
-typedef int kv_auth_visitor(void *context, const struct record *r);
-int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
+typedef enum err kv_auth_visitor(void *context, const struct record *r);
+enum err kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
 
 /* ---- kv_format_upgrade.c ---- */
 
 /* Creates the tables of a higher format in the open transaction. Call it before upgrading the
  * metadata. */
-int kv_change_tables(struct kv_store *s, unsigned format);
+enum err kv_change_tables(struct kv_store *s, unsigned format);
 
 /* ---- kv_restore.c ---- */
 
 /* Returns the table of keys that a restore fills, which is the one that clients do not use. */
 unsigned kv_staging_table(const struct kv_restoring *r);
 /* Applies a restore command (command_is_restore) as the entry `index`, in the open transaction. */
-int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result);
+enum err kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result);
 
 /* ---- kv_space.c ---- */
 
@@ -399,7 +400,7 @@ struct kv_quarantine {
     char reason[KV_REASON_MAX];
 };
 #define KV_QUARANTINE_SUFFIX ".doubt" /* the suffix of the quarantine marker file */
-int kv_quarantine_read(const char *path, struct kv_quarantine *out);
+enum err kv_quarantine_read(const char *path, struct kv_quarantine *out);
 /* Returns the current path of the store that was at `path`. The two differ if the store was corrupt
  * and has been renamed (kv_store_set_aside). */
 struct path kv_quarantine_original(const char *path);
@@ -407,9 +408,9 @@ struct path kv_quarantine_original(const char *path);
 /* ---- kv_state.c: the records other than keys and leases, as of a transaction ---- */
 
 /* Reads the store's state, except for the hash of the configuration, out->config. */
-int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out);
-int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
-int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);
-int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload);
+enum err kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out);
+enum err kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
+enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);
+enum err kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload);
 
 #endif

@@ -21,16 +21,16 @@
 #define MARKER_MAX  (KV_REASON_MAX + 32) /* bytes of both lines */
 
 /* A crash in between leaves an empty file, which also means quarantined. */
-static int write_marker(const char *path, const char *kind, const char *reason)
+static enum err write_marker(const char *path, const char *kind, const char *reason)
 {
     char text[MARKER_MAX];
     int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
-    int err = file_save(path_add(path, KV_QUARANTINE_SUFFIX).text, text, (size_t)size);
+    enum err err = file_save(path_add(path, KV_QUARANTINE_SUFFIX).text, text, (size_t)size);
 
     return err == 0 ? dir_sync_parent(path) : err;
 }
 
-int kv_quarantine_read(const char *path, struct kv_quarantine *out)
+enum err kv_quarantine_read(const char *path, struct kv_quarantine *out)
 {
     char text[MARKER_MAX] = "", *rest = text;
     const int size = file_load(path_add(path, KV_QUARANTINE_SUFFIX).text, text, sizeof text - 1);
@@ -47,13 +47,13 @@ int kv_quarantine_read(const char *path, struct kv_quarantine *out)
     return size; /* the error of file_load */
 }
 
-int kv_store_quarantine(struct kv_store *s, const char *reason)
+enum err kv_store_quarantine(struct kv_store *s, const char *reason)
 {
     atomic_store(&s->quarantined, true);
     return write_marker(s->env->path, QUARANTINED, reason);
 }
 
-int kv_store_quarantine_closed(const char *path, const char *reason)
+enum err kv_store_quarantine_closed(const char *path, const char *reason)
 {
     return write_marker(path, QUARANTINED, reason);
 }
@@ -65,28 +65,28 @@ bool kv_store_is_quarantined_closed(const char *path)
     return kv_quarantine_read(path, &quarantine) != 0 || quarantine.there;
 }
 
-static int forget(const char *path)
+static enum err forget(const char *path)
 {
-    int err = env_remove(path_add(path, ASIDE).text);
+    enum err err = env_remove(path_add(path, ASIDE).text);
 
     if (err == 0)
         err = file_remove(path_add(path, KV_QUARANTINE_SUFFIX).text);
     return err == 0 ? dir_sync_parent(path) : err;
 }
 
-int kv_store_end_quarantine(struct kv_store *s)
+enum err kv_store_end_quarantine(struct kv_store *s)
 {
-    int err = forget(s->env->path);
+    enum err err = forget(s->env->path);
 
     if (err == 0)
         atomic_store(&s->quarantined, false);
     return err;
 }
 
-int kv_store_set_aside(const char *path, const char *reason, struct why *why)
+enum err kv_store_set_aside(const char *path, const char *reason, struct why *why)
 {
     const struct path aside = path_add(path, ASIDE);
-    int err = write_marker(path, UNREADABLE, reason);
+    enum err err = write_marker(path, UNREADABLE, reason);
 
     if (err == 0 && access(path, F_OK) == 0) {
         err = env_remove(aside.text); /* from an earlier time */
@@ -108,11 +108,11 @@ struct path kv_quarantine_original(const char *path)
     return is_aside ? aside : path_add(path, "");
 }
 
-int kv_store_take_back(const char *path, struct why *why)
+enum err kv_store_take_back(const char *path, struct why *why)
 {
     const struct path aside = path_add(path, ASIDE);
     struct kv_quarantine marker;
-    int err = kv_quarantine_read(path, &marker);
+    enum err err = kv_quarantine_read(path, &marker);
 
     if (err == 0 && marker.there && access(aside.text, F_OK) == 0) {
         err = env_remove(path); /* the empty one that took its place */
@@ -124,9 +124,9 @@ int kv_store_take_back(const char *path, struct why *why)
     return err == 0 ? 0 : why_set(why, err, "%s cannot be moved back: %s", aside.text, err_text(err));
 }
 
-int kv_store_remove(const char *path)
+enum err kv_store_remove(const char *path)
 {
-    int err = env_remove(path);
+    enum err err = env_remove(path);
 
     return err == 0 ? forget(path) : err;
 }
@@ -135,9 +135,9 @@ int kv_store_remove(const char *path)
 
 /* An unreadable page counts as corrupt: LMDB would get SIGBUS there. Other I/O errors do not,
  * and leave *page at 0. Page 0 itself is readable, since LMDB has just used the meta pages. */
-static int check_pages(struct kv_store *s, const struct env_page_check *check, uint64_t *page)
+static enum err check_pages(struct kv_store *s, const struct env_page_check *check, uint64_t *page)
 {
-    int err = 0;
+    enum err err = 0;
 
     *page = 0;
     err = env_check_page_range(s->env, check, page);
@@ -151,12 +151,12 @@ bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t
     return check_pages(s, &(struct env_page_check){.end = UINT64_MAX}, page) == ERR_CORRUPT;
 }
 
-int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel)
+enum err kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel)
 {
     const uint64_t size = env_file_size(s->env);
     const uint64_t step = MAX(KV_PAGE_STEP_BYTES, size / KV_PAGE_STEPS_MAX);
     const struct env_page_check check = {.begin = pass->offset, .end = pass->offset + step, .cancel = cancel};
-    const int err = check_pages(s, &check, &pass->page);
+    const enum err err = check_pages(s, &check, &pass->page);
 
     if (err != 0)
         return err;
@@ -164,12 +164,12 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
     return pass->offset < size ? 0 : ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
+enum err kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
 {
     struct kv_read_txn *t = NULL;
     struct record r = {};
     uint64_t size = 0;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
 
     *checked = 0;
     if (err == 0)
@@ -189,10 +189,10 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64
     return err;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
+enum err kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
 {
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
 
     *checked = 0;
     while (err == 0 && *checked < max) {
@@ -212,23 +212,23 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max,
 }
 
 /* ERR_NOT_FOUND: the pass is over. */
-static int scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, struct bytes *buffer)
+static enum err scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, struct bytes *buffer)
 {
     struct history_row row;
     struct record old;
-    int err = pass->next.revision <= pass->last ? kv_rows_take(rows, &pass->next, &row) : ERR_NOT_FOUND;
+    enum err err = pass->next.revision <= pass->last ? kv_rows_take(rows, &pass->next, &row) : ERR_NOT_FOUND;
 
     bytes_reset(buffer);
     return err == 0 ? kv_rows_old(rows, row.key, row.old, buffer, &old) : err;
 }
 
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
-                           unsigned *checked)
+enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
+                                unsigned *checked)
 {
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
     struct kv_read_txn *t = NULL;
     uint64_t size = 0;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
 
     *checked = 0;
     if (err != 0)

@@ -46,12 +46,13 @@ static int64_t growth_since_base(const struct kv_range *r, struct key_span keys)
 }
 
 /* `known` may be NULL. */
-static int count_keys(struct kv_range *r, struct kv_read_txn *t, struct budget *budget, const struct key_count *known)
+static enum err count_keys(struct kv_range *r, struct kv_read_txn *t, struct budget *budget,
+                           const struct key_count *known)
 {
     const struct kv_tables *tables = kv_read_txn_tables(t, budget);
     const raft_index store_revision = kv_read_txn_store_revision(t);
     struct key_count count = {.revision = store_revision};
-    int err = 0;
+    enum err err = 0;
 
     if (known != NULL && saves_work(r, *known, store_revision))
         count = *known;
@@ -137,14 +138,14 @@ static void leave_rest(struct kv_range *r)
 
 /* ---- the range ---- */
 
-int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
-                  struct kv_range **out)
+enum err kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
+                       struct kv_range **out)
 {
     const struct metadata *metadata = &t->state.metadata;
     struct kv_range *r = xcalloc(1, sizeof *r);
     struct bookmark b = {};
     bool is_later_page = false;
-    int err = 0;
+    enum err err = 0;
 
     r->base = MIN(query->revision, metadata->store_revision);
     CHECK(metadata_can_show(metadata, r->base));
@@ -183,9 +184,9 @@ uint64_t kv_range_count(const struct kv_range *r)
     return r->count;
 }
 
-int kv_range_next(struct kv_range *r, struct record *out)
+enum err kv_range_next(struct kv_range *r, struct record *out)
 {
-    const int err = kv_past_next(r->cursor, out);
+    const enum err err = kv_past_next(r->cursor, out);
 
     if (err == 0)
         r->given++;
@@ -211,7 +212,7 @@ void kv_range_mark(struct kv_range *r)
     bytes_append(&r->marked_edge, edge.data, edge.size);
 }
 
-int kv_range_skim(struct kv_range *r, struct record *out)
+enum err kv_range_skim(struct kv_range *r, struct record *out)
 {
     CHECK(r->is_marked);
     return kv_past_skim(r->cursor, out);

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/budget.h"
+#include "base/err.h"
 #include "store/kv/kv_overlay.h"
 #include "store/kv/kv_store.h"
 #include "wire/history.h"
@@ -36,12 +37,12 @@ struct kv_range_query {
 };
 
 struct kv_range;
-int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
-                  struct kv_range **out);
+enum err kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
+                       struct kv_range **out);
 /* Returns the total number of keys in a range that was opened with is_counted. */
 uint64_t kv_range_count(const struct kv_range *r);
 /* Reads the next key, like kv_past_next. */
-int kv_range_next(struct kv_range *r, struct record *out);
+enum err kv_range_next(struct kv_range *r, struct record *out);
 /* Skips the keys that are less than `key`. The range must be ascending and not counted. The record
  * that was read last remains valid. */
 void kv_range_seek(struct kv_range *r, struct view key);
@@ -50,7 +51,7 @@ void kv_range_seek(struct kv_range *r, struct view key);
  * kv_range_return goes back to it. In between, kv_range_skim works like kv_range_next, but does not
  * verify the record, and so need not read its value. */
 void kv_range_mark(struct kv_range *r);
-int kv_range_skim(struct kv_range *r, struct record *out);
+enum err kv_range_skim(struct kv_range *r, struct record *out);
 void kv_range_return(struct kv_range *r);
 
 /* Returns whether the range can continue in `t`, which must not be older than the range's current

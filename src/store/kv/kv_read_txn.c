@@ -18,13 +18,13 @@ static unsigned file_of_reader(struct env *env, unsigned before)
 }
 
 /* Opens the transaction, except for the index of its queue. */
-static int begin_txn(struct kv_store *s, struct kv_read_txn **out)
+static enum err begin_txn(struct kv_store *s, struct kv_read_txn **out)
 {
     const unsigned moves = atomic_load(&s->env->moves);
     struct env_reader *r;
     struct kv_state state;
     struct kv_read_txn *t;
-    int err = env_read_begin(s->env, &r);
+    enum err err = env_read_begin(s->env, &r);
 
     if (err != 0)
         return err;
@@ -58,12 +58,12 @@ static bool attach_index(struct kv_read_txn *t, uint64_t version)
     return t->queue.index != NULL;
 }
 
-int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
+enum err kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     for (;;) {
         const uint64_t version = queue_versions_number(s->queue_versions);
         struct kv_read_txn *t = NULL;
-        const int err = begin_txn(s, &t);
+        const enum err err = begin_txn(s, &t);
 
         if (err != 0)
             return err;
@@ -107,7 +107,7 @@ uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t)
     return t->state.records;
 }
 
-static int check_neighbour(void *context, struct view key, const MDB_val *data)
+static enum err check_neighbour(void *context, struct view key, const MDB_val *data)
 {
     const struct kv_read_txn *t = context;
     struct record record;
@@ -115,16 +115,16 @@ static int check_neighbour(void *context, struct view key, const MDB_val *data)
     return queue_is_in_file(&t->queue, data) ? kv_record_split(key, data, &record) : ERR_CORRUPT;
 }
 
-static int confirm_absent(struct kv_read_txn *t, struct view key)
+static enum err confirm_absent(struct kv_read_txn *t, struct view key)
 {
     return key_table_confirm_absent(&t->cursors.records.table, key, check_neighbour, t);
 }
 
-int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
+enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
     struct env *env = t->store->env;
     MDB_val data;
-    int err;
+    enum err err;
 
     env_work_begin(env);
     err = key_table_get(&t->cursors.records.table, key, &data);
@@ -140,10 +140,10 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 }
 
 /* Moves the cursor as kv_read_txn_seek does. ERR_NOT_FOUND: there is no such key. */
-static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
+static enum err move_cursor(struct kv_read_txn *t, struct view from, bool after)
 {
     MDB_val row;
-    int err = key_table_get(&t->cursors.records.table, from, &row);
+    enum err err = key_table_get(&t->cursors.records.table, from, &row);
 
     if (err == ERR_NOT_FOUND)
         err = confirm_absent(t, from);
@@ -156,9 +156,9 @@ static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
     return 0;
 }
 
-int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
+enum err kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
 {
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(t->store->env);
     err = move_cursor(t, from, after);
@@ -169,12 +169,12 @@ int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
 }
 
 /* Reads as much of the record at the cursor as the flags of `find` ask for. */
-static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *out)
+static enum err read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *out)
 {
     const struct key_state *c = &t->keys.at;
     MDB_val value;
     uint64_t hash = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (c->key.size > RECORD_KEY_MAX)
         return ERR_CORRUPT;
@@ -189,9 +189,9 @@ static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *
     return kv_record_split(c->key, &value, out);
 }
 
-static int read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
+static enum err read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (t->at_end)
         return ERR_NOT_FOUND;
@@ -208,15 +208,15 @@ static int read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
     return err;
 }
 
-int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
+enum err kv_read_txn_next(struct kv_read_txn *t, struct record *out)
 {
     return read_next(t, KV_FIND_FROM, out);
 }
 
 /* As kv_read_txn_seek, for KV_FIND_BEFORE. */
-static int seek_before(struct kv_read_txn *t, struct view end)
+static enum err seek_before(struct kv_read_txn *t, struct view end)
 {
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(t->store->env);
     if (end.size > 0)
@@ -230,9 +230,9 @@ static int seek_before(struct kv_read_txn *t, struct view end)
 }
 
 /* The first record from `from` on that has this lease; 0: that has a time to live of its own. */
-static int find_leased(struct kv_read_txn *t, uint64_t lease, struct view from, struct record *out)
+static enum err find_leased(struct kv_read_txn *t, uint64_t lease, struct view from, struct record *out)
 {
-    int err;
+    enum err err;
 
     env_work_begin(t->store->env);
     err = kv_record_find_leased(&t->cursors, lease, from, &out->key);
@@ -247,17 +247,17 @@ static int find_leased(struct kv_read_txn *t, uint64_t lease, struct view from, 
     return err;
 }
 
-int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
+enum err kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
 {
     return find_leased(t, 0, from, out);
 }
 
 /* ---- leases ---- */
 
-static int find_lease(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
+static enum err find_lease(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
 {
     const struct kv_leases leases = kv_read_leases(t);
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(leases.env);
     err = kv_leases_find(&leases, key, flags | KV_FIND_VERIFIED, out);
@@ -265,12 +265,12 @@ static int find_lease(struct kv_read_txn *t, struct view key, unsigned flags, st
     return err;
 }
 
-int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out)
+enum err kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out)
 {
     return find_lease(t, key, 0, out);
 }
 
-int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
+enum err kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
 {
     uint8_t from[RECORD_LEASE_KEY_SIZE + 1] = {};
 
@@ -282,7 +282,7 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 
 /* ---- struct kv_tables, for transactions that only read ---- */
 
-static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
+static enum err find_record(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
 {
     if ((flags & KV_FIND_LEASE) != 0)
         return find_lease(t, key, flags, out);
@@ -291,7 +291,7 @@ static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, s
     if (t->only_lease != 0)
         return find_leased(t, t->only_lease, key, out);
     if ((flags & KV_FIND_NEXT) == 0) {
-        const int err = (flags & KV_FIND_BEFORE) != 0 ? seek_before(t, key) : kv_read_txn_seek(t, key, false);
+        const enum err err = (flags & KV_FIND_BEFORE) != 0 ? seek_before(t, key) : kv_read_txn_seek(t, key, false);
 
         if (err != 0)
             return err;
@@ -309,10 +309,10 @@ static uint64_t work_of(unsigned flags, const struct record *found)
     return KV_FIND_WORK + found->value.size;
 }
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct kv_read_txn *t = context;
-    const int err = find_record(t, key, flags, out);
+    const enum err err = find_record(t, key, flags, out);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
@@ -328,17 +328,17 @@ const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget 
     return &t->tables;
 }
 
-int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
-                    struct command_result *result)
+enum err kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
+                         struct command_result *result)
 {
     return kv_txn_read(kv_read_txn_tables(t, budget), steps, &t->state.metadata, output, result);
 }
 
-int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
-                       struct command_result *result)
+enum err kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
+                            struct command_result *result)
 {
     struct bytes steps = {.limit = ENTRY_PAYLOAD_MAX};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(lease != 0);
     txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT});
@@ -369,10 +369,10 @@ static void include_committed(const struct kv_read_txn *t, struct kv_as_of *as_o
     as_of->compact_revision = atomic_load(&t->store->compact_revision);
 }
 
-int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
+enum err kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
 {
     struct kv_read_txn *t = NULL;
-    int err = 0;
+    enum err err = 0;
 
     *as_of = kv_recent_as_of(s->recent);
     err = kv_read_txn_open(s, &t);
@@ -383,9 +383,9 @@ int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
     return 0;
 }
 
-static int copy_committed(struct kv_read_txn *t, struct record_name name, struct bytes *value, struct record *out)
+static enum err copy_committed(struct kv_read_txn *t, struct record_name name, struct bytes *value, struct record *out)
 {
-    int err = name.is_lease ? kv_read_txn_get_lease(t, name.key, out) : kv_read_txn_get(t, name.key, out);
+    enum err err = name.is_lease ? kv_read_txn_get_lease(t, name.key, out) : kv_read_txn_get(t, name.key, out);
 
     if (err != 0)
         return err;
@@ -397,12 +397,12 @@ static int copy_committed(struct kv_read_txn *t, struct record_name name, struct
 
 /* The recent changes are asked first. A commit makes them visible to read transactions before it
  * removes them from that list, so in this order no change is missed. */
-static int get_newest(struct kv_store *s, struct record_name name, struct bytes *value, struct record *out,
-                      struct kv_as_of *as_of)
+static enum err get_newest(struct kv_store *s, struct record_name name, struct bytes *value, struct record *out,
+                           struct kv_as_of *as_of)
 {
     bool is_recent = kv_recent_find(s->recent, name, value, out, as_of);
     struct kv_read_txn *t = NULL;
-    int err = 0;
+    enum err err = 0;
 
     /* A recent change of a key is later than all committed ones, so the list knows the store's
      * revision. With the change of a lease alone, that revision may be a committed one. */
@@ -422,13 +422,14 @@ static int get_newest(struct kv_store *s, struct record_name name, struct bytes 
     return err;
 }
 
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                      struct kv_as_of *as_of)
 {
     return get_newest(s, (struct record_name){.key = key}, value, out, as_of);
 }
 
-int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
-                       struct kv_as_of *as_of)
+enum err kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                            struct kv_as_of *as_of)
 {
     return get_newest(s, (struct record_name){.key = key, .is_lease = true}, value, out, as_of);
 }

@@ -65,12 +65,12 @@ static bool is_indexed(const struct record *r)
  * search finds it. */
 #define PLACEHOLDER view_of("", 1)
 
-static int keep_index_page(struct kv_cursors *c)
+static enum err keep_index_page(struct kv_cursors *c)
 {
     const struct key_table *index = &c->index.table;
     uint8_t *no_value = NULL;
     uint64_t rows = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (c->has_placeholder)
         return 0;
@@ -84,9 +84,9 @@ static int keep_index_page(struct kv_cursors *c)
     return err;
 }
 
-int kv_record_finish_index(struct kv_cursors *c)
+enum err kv_record_finish_index(struct kv_cursors *c)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (!c->has_placeholder)
         return 0;
@@ -97,10 +97,10 @@ int kv_record_finish_index(struct kv_cursors *c)
     return err == 0 ? key_cursor_delete(&c->index) : err;
 }
 
-static int remove_from_index(struct kv_cursors *c, uint64_t lease, struct view key)
+static enum err remove_from_index(struct kv_cursors *c, uint64_t lease, struct view key)
 {
     struct index_key buffer;
-    int err = keep_index_page(c);
+    enum err err = keep_index_page(c);
 
     if (err != 0)
         return err;
@@ -110,7 +110,7 @@ static int remove_from_index(struct kv_cursors *c, uint64_t lease, struct view k
     return err == 0 ? key_cursor_delete(&c->index) : err;
 }
 
-static int add_to_index(struct key_cursor *index, uint64_t lease, struct view key)
+static enum err add_to_index(struct key_cursor *index, uint64_t lease, struct view key)
 {
     struct index_key buffer;
     uint8_t *no_value = NULL;
@@ -118,9 +118,9 @@ static int add_to_index(struct key_cursor *index, uint64_t lease, struct view ke
     return key_cursor_put(index, index_key(lease, key, &buffer), 0, &no_value);
 }
 
-int kv_record_update_index(struct kv_cursors *c, const struct record *old, const struct record *next)
+enum err kv_record_update_index(struct kv_cursors *c, const struct record *old, const struct record *next)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (is_indexed(old) == is_indexed(next) && old->lease == next->lease)
         return 0;
@@ -131,7 +131,7 @@ int kv_record_update_index(struct kv_cursors *c, const struct record *old, const
     return err;
 }
 
-static int split_index_key(struct view found, struct leased_key *out)
+static enum err split_index_key(struct view found, struct leased_key *out)
 {
     if (found.size <= LEASE_SIZE || found.size > LEASE_SIZE + COMMAND_KEY_MAX)
         return ERR_CORRUPT;
@@ -140,18 +140,18 @@ static int split_index_key(struct view found, struct leased_key *out)
     return 0;
 }
 
-static int seek_in_index(struct key_cursor *index, struct leased_key from, struct leased_key *out)
+static enum err seek_in_index(struct key_cursor *index, struct leased_key from, struct leased_key *out)
 {
     struct index_key buffer;
-    const int err = key_cursor_seek(index, index_key(from.lease, from.key, &buffer));
+    const enum err err = key_cursor_seek(index, index_key(from.lease, from.key, &buffer));
 
     return err == 0 ? split_index_key(index->key, out) : err;
 }
 
-int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key)
+enum err kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key)
 {
     struct leased_key found;
-    const int err = seek_in_index(&c->index, (struct leased_key){lease, from}, &found);
+    const enum err err = seek_in_index(&c->index, (struct leased_key){lease, from}, &found);
 
     if (err != 0)
         return err;
@@ -159,9 +159,9 @@ int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from
     return found.lease == lease ? 0 : ERR_NOT_FOUND;
 }
 
-int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out)
+enum err kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(t->store->env);
     err = seek_in_index(&t->cursors.index, from, out);
@@ -169,9 +169,9 @@ int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struc
     return err;
 }
 
-int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out)
+enum err kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(t->store->env);
     err = key_cursor_next(&t->cursors.index);
@@ -216,12 +216,12 @@ int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record
 }
 
 /* `reserve` is key_cursor_put or key_cursor_append. */
-static int put_key(struct key_cursor *c, int (*reserve)(struct key_cursor *, struct view, size_t, uint8_t **),
-                   const struct record *r, uint64_t *sum)
+static enum err put_key(struct key_cursor *c, enum err (*reserve)(struct key_cursor *, struct view, size_t, uint8_t **),
+                        const struct record *r, uint64_t *sum)
 {
     uint8_t *room = NULL;
     struct kv_head head;
-    int err = 0;
+    enum err err = 0;
 
     kv_record_encode_head(r, content_record_hash(r), &head);
     err = reserve(c, r->key, head.size + r->value.size, &room);
@@ -230,19 +230,19 @@ static int put_key(struct key_cursor *c, int (*reserve)(struct key_cursor *, str
     return err;
 }
 
-int kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum)
+enum err kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum)
 {
     return put_key(&c->records, key_cursor_put, r, sum);
 }
 
-int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum)
+enum err kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum)
 {
-    const int err = put_key(&c->records, key_cursor_append, r, sum);
+    const enum err err = put_key(&c->records, key_cursor_append, r, sum);
 
     return err == 0 && is_indexed(r) ? add_to_index(&c->index, r->lease, r->key) : err;
 }
 
-int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
+enum err kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
 {
     const uint8_t *bytes = data->mv_data;
     uint64_t encoded = 0;
@@ -265,7 +265,7 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
     return 0;
 }
 
-int kv_record_verify(const struct record *r, uint64_t hash)
+enum err kv_record_verify(const struct record *r, uint64_t hash)
 {
     /* record_encode takes 0 for the default of these two, so the hash may not show this
      * corruption. */
@@ -274,10 +274,10 @@ int kv_record_verify(const struct record *r, uint64_t hash)
     return content_record_hash(r) == hash ? 0 : ERR_CORRUPT;
 }
 
-int kv_record_split(struct view key, const MDB_val *data, struct record *out)
+enum err kv_record_split(struct view key, const MDB_val *data, struct record *out)
 {
     uint64_t hash = 0;
-    int err = kv_record_head(key, data, out, &hash);
+    enum err err = kv_record_head(key, data, out, &hash);
 
     return err == 0 ? kv_record_verify(out, hash) : err;
 }

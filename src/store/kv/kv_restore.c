@@ -22,12 +22,12 @@ unsigned kv_staging_table(const struct kv_restoring *r)
 }
 
 /* Discards the records of a restore in progress, if there is one. */
-static int discard_partial(struct kv_store *s)
+static enum err discard_partial(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
     const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
     struct kv_cursors staged;
-    int err = 0;
+    enum err err = 0;
 
     kv_cursors_open(&staged, s->env, s->open.txn, kv_staging_table(r));
     err = key_table_clear(&staged.records.table);
@@ -41,7 +41,7 @@ static int discard_partial(struct kv_store *s)
 }
 
 /* ERR_EXISTS: it is not greater than the record before it. */
-static int append_record(struct kv_store *s, struct kv_cursors *staged, const struct record *record)
+static enum err append_record(struct kv_store *s, struct kv_cursors *staged, const struct record *record)
 {
     struct kv_restoring *r = &s->open.state.restoring;
     const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
@@ -51,13 +51,14 @@ static int append_record(struct kv_store *s, struct kv_cursors *staged, const st
     return kv_record_append(staged, record, &r->sum);
 }
 
-static int append_part(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
+static enum err append_part(struct kv_store *s, const struct command *c, raft_index index,
+                            struct command_result *result)
 {
     struct kv_restoring *r = &s->open.state.restoring;
     struct view rest = c->value;
     struct kv_cursors staged;
     struct record record;
-    int err = 0;
+    enum err err = 0;
 
     kv_cursors_open(&staged, s->env, s->open.txn, kv_staging_table(r));
     while (err == 0 && rest.size > 0) {
@@ -83,7 +84,7 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
 }
 
 /* Makes the restored records the live table. */
-static int switch_tables(struct kv_store *s)
+static enum err switch_tables(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
 
@@ -96,7 +97,7 @@ static int switch_tables(struct kv_store *s)
     return discard_partial(s); /* the records that were live */
 }
 
-int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
+enum err kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
 {
     struct kv_restoring *r = &s->open.state.restoring;
 
@@ -105,7 +106,7 @@ int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index ind
     command_record_time(c, &s->open.state.metadata);
     command_decide_restore(c, index, r->begin, r->count, result);
     if (c->op == COMMAND_RESTORE_BEGIN) {
-        int err = discard_partial(s);
+        enum err err = discard_partial(s);
 
         r->begin = index;
         return err;

@@ -65,7 +65,7 @@ static unsigned format_of(const struct pass *p)
 
 /* ---- writing. A transaction may be repeated ---- */
 
-static int write_raw(const struct pass *p, MDB_txn *txn, const struct record *r)
+static enum err write_raw(const struct pass *p, MDB_txn *txn, const struct record *r)
 {
     MDB_val key = env_val(r->key), value = env_val(r->value);
     MDB_cursor *c = NULL;
@@ -77,7 +77,7 @@ static int write_raw(const struct pass *p, MDB_txn *txn, const struct record *r)
     return env_error(p->to->env, rc);
 }
 
-static int write_auth(struct pass *p, MDB_txn *txn, const struct record *r)
+static enum err write_auth(struct pass *p, MDB_txn *txn, const struct record *r)
 {
     MDB_cursor *c = NULL;
     int rc = mdb_cursor_open(txn, env_table(p->to->env, AUTH_RECORDS), &c);
@@ -95,7 +95,7 @@ static struct kv_leases new_leases(const struct pass *p, MDB_txn *txn)
     return (struct kv_leases){.env = p->to->env, .txn = txn, .table = p->table, .format = format_of(p)};
 }
 
-static int write_lease(struct pass *p, MDB_txn *txn, const struct record *r)
+static enum err write_lease(struct pass *p, MDB_txn *txn, const struct record *r)
 {
     const struct kv_leases leases = new_leases(p, txn);
 
@@ -103,10 +103,10 @@ static int write_lease(struct pass *p, MDB_txn *txn, const struct record *r)
     return kv_leases_write(&leases, &(struct key_change){.kind = KEY_SET, .record = *r}, &p->written.sum);
 }
 
-static int write_key(struct pass *p, MDB_txn *txn, const struct record *r)
+static enum err write_key(struct pass *p, MDB_txn *txn, const struct record *r)
 {
     struct kv_cursors c;
-    int err = 0;
+    enum err err = 0;
 
     kv_cursors_open(&c, p->to->env, txn, p->table);
     err = key_cursor_find(&c.records, r->key); /* so that a duplicate cannot falsify the sum */
@@ -120,7 +120,7 @@ static int write_key(struct pass *p, MDB_txn *txn, const struct record *r)
     return err;
 }
 
-static int write_record(struct pass *p, MDB_txn *txn, const struct record *r)
+static enum err write_record(struct pass *p, MDB_txn *txn, const struct record *r)
 {
     if (p->table == AUTH_RECORDS)
         return write_auth(p, txn, r);
@@ -129,11 +129,11 @@ static int write_record(struct pass *p, MDB_txn *txn, const struct record *r)
     return r->is_lease ? write_lease(p, txn, r) : write_key(p, txn, r);
 }
 
-static int write_batch(void *pass, MDB_txn *txn)
+static enum err write_batch(void *pass, MDB_txn *txn)
 {
     struct pass *p = pass;
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     p->written = p->committed;
     for (struct view rest = bytes_view(&p->batch); err == 0 && record_take(&rest, &r);)
@@ -141,16 +141,16 @@ static int write_batch(void *pass, MDB_txn *txn)
     return err;
 }
 
-static int flush(struct pass *p)
+static enum err flush(struct pass *p)
 {
-    const int err = p->batch.size > 0 ? env_write(p->to->env, write_batch, p) : 0;
+    const enum err err = p->batch.size > 0 ? env_write(p->to->env, write_batch, p) : 0;
 
     p->committed = p->written;
     bytes_reset(&p->batch);
     return err;
 }
 
-static int keep(struct pass *p, const struct record *r)
+static enum err keep(struct pass *p, const struct record *r)
 {
     if (p->to == NULL)
         return 0;
@@ -160,9 +160,9 @@ static int keep(struct pass *p, const struct record *r)
 
 /* ---- reading ---- */
 
-static int visit(struct pass *p, struct env_salvage_visit v)
+static enum err visit(struct pass *p, struct env_salvage_visit v)
 {
-    int err = 0;
+    enum err err = 0;
 
     v.pages = p->pages;
     v.context = p;
@@ -172,11 +172,11 @@ static int visit(struct pass *p, struct env_salvage_visit v)
 
 /* ERR_CORRUPT: the record does not verify. ERR_NOT_FOUND: likewise, but the row may be a valid one
  * of another table. */
-static int verify(struct pass *p, struct record_name name, const struct env_row *row, struct record *out)
+static enum err verify(struct pass *p, struct record_name name, const struct env_row *row, struct record *out)
 {
     const MDB_val value = env_val(row->value);
     uint64_t hash = 0;
-    int err = record_name_is_valid(name) ? kv_record_head(name.key, &value, out, &hash) : ERR_CORRUPT;
+    enum err err = record_name_is_valid(name) ? kv_record_head(name.key, &value, out, &hash) : ERR_CORRUPT;
 
     out->is_lease = name.is_lease;
     if (err == 0)
@@ -192,12 +192,12 @@ static bool is_old_lease(const struct pass *p, const struct env_row *row)
     return format_of(p) < FORMAT_HISTORY && old_lease_is_key(row->key);
 }
 
-static int take_lease(void *pass, const struct env_row *row)
+static enum err take_lease(void *pass, const struct env_row *row)
 {
     struct pass *p = pass;
     struct record_name name = {.key = row->key, .is_lease = true};
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     if (is_old_lease(p, row))
         name = old_lease_decode(row->key);
@@ -208,13 +208,13 @@ static int take_lease(void *pass, const struct env_row *row)
 }
 
 /* The TTL of a missing lease is unknown, and a guess could make its keys expire early. */
-static int detach_if_lease_is_lost(const struct pass *p, struct record *r)
+static enum err detach_if_lease_is_lost(const struct pass *p, struct record *r)
 {
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct env_reader *reader = NULL;
     struct kv_leases leases;
     struct record lease;
-    int err = env_read_begin(p->to->env, &reader);
+    enum err err = env_read_begin(p->to->env, &reader);
 
     if (err != 0)
         return err;
@@ -228,7 +228,7 @@ static int detach_if_lease_is_lost(const struct pass *p, struct record *r)
     return 0;
 }
 
-static int take_key(struct pass *p, const struct env_row *stored)
+static enum err take_key(struct pass *p, const struct env_row *stored)
 {
     struct queue queue = p->salvage->queue;
     struct env_row row = *stored;
@@ -237,7 +237,7 @@ static int take_key(struct pass *p, const struct env_row *stored)
 
     queue.index = p->unseen;
     struct key_state k = queue_look_up(&queue, row.key, p->has_seen_rows ? NULL : &value);
-    int err = queue_value(&queue, &k, &value);
+    enum err err = queue_value(&queue, &k, &value);
     if (err == ERR_NOT_FOUND)
         return 0;
     row.value = view_of(value.mv_data, err == 0 ? value.mv_size : 0);
@@ -339,7 +339,7 @@ static void note_tail_gap(void *pass, struct view, struct view)
     report(p, KV_LOSS_LONG_KEY, view_of(NULL, 0));
 }
 
-static int take_head(void *pass, const struct env_row *row)
+static enum err take_head(void *pass, const struct env_row *row)
 {
     struct pass *p = pass;
     struct key_row link;
@@ -352,7 +352,7 @@ static int take_head(void *pass, const struct env_row *row)
     return 0;
 }
 
-static int take_tail_link(void *pass, const struct env_row *row)
+static enum err take_tail_link(void *pass, const struct env_row *row)
 {
     struct key_row decoded;
 
@@ -361,7 +361,7 @@ static int take_tail_link(void *pass, const struct env_row *row)
     return 0;
 }
 
-static int take_tail(void *pass, const struct env_row *row)
+static enum err take_tail(void *pass, const struct env_row *row)
 {
     uint8_t buffer[COMMAND_KEY_MAX];
     struct env_row whole = {.may_be_foreign = row->may_be_foreign};
@@ -380,12 +380,12 @@ static int take_tail(void *pass, const struct env_row *row)
 
 /* ---- the groups of tables ---- */
 
-static int take_creations(struct pass *p)
+static enum err take_creations(struct pass *p)
 {
     struct queue_iterator it = queue_index_before(p->unseen, view_of_text(""));
     struct bytes key = {.limit = BYTES_NO_LIMIT};
     struct queue_item item;
-    int err = 0;
+    enum err err = 0;
 
     p->has_seen_rows = true;
     while (err == 0 && queue_index_next(&it, &key, &item))
@@ -395,11 +395,12 @@ static int take_creations(struct pass *p)
 }
 
 /* Leases come first, because their keys refer to them. */
-static int pass_over_keys(struct pass *p)
+static enum err pass_over_keys(struct pass *p)
 {
     const unsigned leases = format_of(p) >= FORMAT_HISTORY ? LEASE_RECORDS + p->table : p->table;
     const unsigned tails = TAILS + p->table;
-    int err = visit(p, (struct env_salvage_visit){.table = leases, .lookalikes = LIKE_LEASES, .on_row = take_lease});
+    enum err err =
+        visit(p, (struct env_salvage_visit){.table = leases, .lookalikes = LIKE_LEASES, .on_row = take_lease});
     struct queue_index *copy = queue_versions_begin(p->salvage->from.queue_versions);
 
     p->unseen = p->table == p->salvage->from.state.restoring.live ? copy : NULL;
@@ -421,13 +422,13 @@ static int pass_over_keys(struct pass *p)
 }
 
 /* Holders are derived from the users: without its holder, a user would keep a removed role. */
-static int take_auth(void *pass, const struct env_row *row)
+static enum err take_auth(void *pass, const struct env_row *row)
 {
     struct pass *p = pass;
     struct auth_record decoded;
     struct record r;
     struct view role;
-    int err = verify(p, (struct record_name){.key = row->key}, row, &r);
+    enum err err = verify(p, (struct record_name){.key = row->key}, row, &r);
 
     if (err == ERR_CORRUPT)
         report(p, KV_LOSS_AUTH, row->key);
@@ -442,9 +443,9 @@ static int take_auth(void *pass, const struct env_row *row)
     return err;
 }
 
-static int pass_over(struct pass *p)
+static enum err pass_over(struct pass *p)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (p->table == AUTH_RECORDS)
         err = visit(p, (struct env_salvage_visit){.table = p->table, .lookalikes = LIKE_KEYS, .on_row = take_auth});
@@ -473,14 +474,14 @@ static void choose_pages(struct pass *p, uint64_t sum)
         p->pages = ENV_PAGES_CERTAIN;
 }
 
-static int count_original(const struct kv_salvage *s, struct kv_salvage_counts *counts)
+static enum err count_original(const struct kv_salvage *s, struct kv_salvage_counts *counts)
 {
     const struct kv_leases leases = {.env = s->from.env,
                                      .txn = s->reader->txn,
                                      .table = s->from.state.restoring.live,
                                      .format = s->from.state.metadata.format};
     struct kv_cursors c;
-    int err = 0;
+    enum err err = 0;
 
     kv_cursors_open(&c, leases.env, leases.txn, leases.table);
     err = queue_count_keys(&s->queue, &c.records.table, &counts->original_keys);
@@ -509,9 +510,9 @@ static bool has_unexplained_loss(const struct pass *p, const struct kv_salvage_c
 }
 
 /* These four take a copy of a pass that has not begun. */
-static int copy_live(struct pass p, struct kv_state *state, struct kv_salvage_counts *counts)
+static enum err copy_live(struct pass p, struct kv_state *state, struct kv_salvage_counts *counts)
 {
-    int err = 0;
+    enum err err = 0;
 
     p.table = state->restoring.live;
     choose_pages(&p, state->records);
@@ -531,10 +532,10 @@ static int copy_live(struct pass p, struct kv_state *state, struct kv_salvage_co
     return 0;
 }
 
-static int copy_staged(struct pass p, struct kv_restoring *restoring)
+static enum err copy_staged(struct pass p, struct kv_restoring *restoring)
 {
     const struct pass reporting = p;
-    int err = 0;
+    enum err err = 0;
 
     p.table = kv_staging_table(restoring);
     p.on_loss = NULL; /* clients have never seen these keys */
@@ -547,9 +548,9 @@ static int copy_staged(struct pass p, struct kv_restoring *restoring)
     return err;
 }
 
-static int copy_auth(struct pass p, struct auth_totals *totals)
+static enum err copy_auth(struct pass p, struct auth_totals *totals)
 {
-    int err = 0;
+    enum err err = 0;
 
     p.table = AUTH_RECORDS;
     choose_pages(&p, totals->sum);
@@ -561,7 +562,7 @@ static int copy_auth(struct pass p, struct auth_totals *totals)
 }
 
 /* The rows are verified later, all together. */
-static int take_history(void *pass, const struct env_row *row)
+static enum err take_history(void *pass, const struct env_row *row)
 {
     const struct pass *p = pass;
     const size_t key_size = (p->table == HISTORY_ROWS ? 2 : 1) * sizeof(uint64_t);
@@ -569,9 +570,9 @@ static int take_history(void *pass, const struct env_row *row)
     return row->key.size == key_size ? keep(pass, &(struct record){.key = row->key, .value = row->value}) : 0;
 }
 
-static int copy_history(struct pass p)
+static enum err copy_history(struct pass p)
 {
-    int err = 0;
+    enum err err = 0;
 
     p.pages = ENV_PAGES_LINKED;
     for (p.table = HISTORY_ROWS; err == 0 && p.table <= HISTORY_RECORDS; p.table++)
@@ -588,18 +589,18 @@ struct placing {
     const struct kv_position *position;
 };
 
-static int write_format(void *placing, MDB_txn *txn)
+static enum err write_format(void *placing, MDB_txn *txn)
 {
     const struct placing *p = placing;
 
     return env_put_format(p->to->env, txn, p->state.metadata.format);
 }
 
-static int write_position(void *placing, MDB_txn *txn)
+static enum err write_position(void *placing, MDB_txn *txn)
 {
     const struct placing *p = placing;
     struct bytes members = {.limit = MEMBERS_SIZE_MAX};
-    int err = kv_put_state(p->to, txn, &p->state);
+    enum err err = kv_put_state(p->to, txn, &p->state);
 
     members_encode(&p->position->members, p->state.metadata.format, &members);
     if (err == 0 && p->position->config_index != 0)
@@ -608,20 +609,20 @@ static int write_position(void *placing, MDB_txn *txn)
     return err;
 }
 
-static int write_without_history(void *placing, MDB_txn *txn)
+static enum err write_without_history(void *placing, MDB_txn *txn)
 {
     const struct placing *p = placing;
-    int err = kv_put_state(p->to, txn, &p->state);
+    enum err err = kv_put_state(p->to, txn, &p->state);
 
     for (unsigned table = HISTORY_ROWS; err == 0 && table <= HISTORY_RECORDS; table++)
         err = env_error(p->to->env, mdb_drop(txn, env_table(p->to->env, table), 0));
     return err;
 }
 
-static int delete_history(struct kv_store *to, struct metadata metadata)
+static enum err delete_history(struct kv_store *to, struct metadata metadata)
 {
     struct placing p = {.to = to, .state = to->state};
-    int err = 0;
+    enum err err = 0;
 
     if (!metadata_has_history(&metadata))
         return 0;
@@ -641,7 +642,7 @@ struct history_check {
 };
 
 /* A key whose record was replaced, according to the history, has lost that update. */
-static int find_lost_update(void *context, const struct history_row *row, const struct record *old)
+static enum err find_lost_update(void *context, const struct history_row *row, const struct record *old)
 {
     const struct history_check *check = context;
     struct record r;
@@ -653,10 +654,10 @@ static int find_lost_update(void *context, const struct history_row *row, const 
     return 0;
 }
 
-static int verify_history(const struct pass *p)
+static enum err verify_history(const struct pass *p)
 {
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(p->to, &t);
+    enum err err = kv_read_txn_open(p->to, &t);
 
     if (err == 0)
         err = kv_rows_visit_all(t, find_lost_update, &(struct history_check){p, t});
@@ -667,8 +668,8 @@ static int verify_history(const struct pass *p)
     return delete_history(p->to, p->to->state.metadata);
 }
 
-int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
-                    struct kv_salvage_counts *counts)
+enum err kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
+                         struct kv_salvage_counts *counts)
 {
     const struct pass pass = {.salvage = s,
                               .to = to,
@@ -677,7 +678,7 @@ int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *
                               .links.limit = BYTES_NO_LIMIT,
                               .batch.limit = BYTES_NO_LIMIT};
     struct placing p = {.to = to, .state = s->from.state, .position = &s->position};
-    int err = env_write(to->env, write_format, &p);
+    enum err err = env_write(to->env, write_format, &p);
 
     p.state.queue = (struct queue_extent){}; /* the copy merges it */
     p.state.config = content_config_hash(s->position.config_index, &s->position.members);
@@ -698,16 +699,16 @@ int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *
     return verify_history(&pass);
 }
 
-int kv_salvage_finish(struct kv_store *to, struct metadata metadata)
+enum err kv_salvage_finish(struct kv_store *to, struct metadata metadata)
 {
-    const int err = delete_history(to, metadata);
+    const enum err err = delete_history(to, metadata);
 
     return err == 0 ? env_sync(to->env) : err;
 }
 
 /* ---- the corrupt store ---- */
 
-static int take_queue_piece(void *queue, const struct env_row *row)
+static enum err take_queue_piece(void *queue, const struct env_row *row)
 {
     queue_hold_piece(queue, row->key, row->value);
     return 0;
@@ -726,15 +727,15 @@ static void read_queue(struct kv_salvage *s)
     if (extent->count == 0)
         return;
     s->queue.held = (struct bytes){.data = xcalloc(size, 1), .size = size, .capacity = size, .limit = size};
-    const int err = env_salvage_table(s->pages, &pieces);
+    const enum err err = env_salvage_table(s->pages, &pieces);
     CHECK(err == 0); /* take_queue_piece cannot fail */
     s->has_corrupt_queue = queue_build_index(&s->queue, s->from.queue_versions) != 0;
 }
 
-static int read_metadata(struct kv_salvage *s)
+static enum err read_metadata(struct kv_salvage *s)
 {
     struct env *e = s->from.env;
-    int err = env_read_begin(e, &s->reader);
+    enum err err = env_read_begin(e, &s->reader);
 
     env_work_begin(e);
     if (err == 0)
@@ -745,12 +746,12 @@ static int read_metadata(struct kv_salvage *s)
     return err == 0 ? env_salvage_open(e, s->reader, &s->pages) : err;
 }
 
-int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why)
+enum err kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why)
 {
     const struct path original = kv_quarantine_original(path);
     struct kv_salvage *s = xcalloc(1, sizeof *s);
     struct env_options o = kv_env_options;
-    int err = 0;
+    enum err err = 0;
 
     o.flags |= MDB_RDONLY | MDB_NOLOCK;
     o.readers = 1;
@@ -759,7 +760,7 @@ int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_positio
     if (err == 0) {
         err = read_metadata(s);
         if (err != 0)
-            why_set(why, err, "the metadata of %s cannot be read: %s", original.text, err_text(err));
+            why_printf(why, "the metadata of %s cannot be read: %s", original.text, err_text(err));
     }
     if (err != 0) {
         kv_salvage_close(s);

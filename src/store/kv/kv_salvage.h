@@ -3,6 +3,7 @@
 #ifndef STORE_KV_KV_SALVAGE_H
 #define STORE_KV_KV_SALVAGE_H
 
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 
 enum kv_loss_kind {
@@ -43,15 +44,15 @@ struct kv_salvage;
  * or ERR_FORMAT if the store's metadata is lost. Such a store cannot be salvaged safely, because
  * only the metadata shows whether authentication was required. The other errors are as for
  * kv_store_open. */
-int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why);
+enum err kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why);
 void kv_salvage_close(struct kv_salvage *s); /* `s` may be NULL */
 
 /* Copies the intact records into the new store `to`, which gets the corrupt store's log position.
  * Calls `on_loss` for each loss. The errors are as for kv_store_apply. */
-int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
-                    struct kv_salvage_counts *counts);
+enum err kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
+                         struct kv_salvage_counts *counts);
 /* Deletes the history of the new store, sets its other metadata to `metadata`, and flushes it.
  * Apply any remaining log entries to the new store first, because they may read the history. */
-int kv_salvage_finish(struct kv_store *to, struct metadata metadata);
+enum err kv_salvage_finish(struct kv_store *to, struct metadata metadata);
 
 #endif

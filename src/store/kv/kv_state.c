@@ -43,11 +43,11 @@ static void walk_history_state(struct codec *c, struct kv_state *state)
     }
 }
 
-static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
+static enum err read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
 {
     struct view value;
     struct codec c;
-    int err = env_meta_get(s->env, txn, "history", &value);
+    enum err err = env_meta_get(s->env, txn, "history", &value);
 
     if (err != 0)
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
@@ -56,11 +56,11 @@ static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state 
     return codec_finish(&c) == 0 ? 0 : ERR_CORRUPT;
 }
 
-static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state state)
+static enum err put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state state)
 {
     struct bytes value = {.limit = HISTORY_STATE_SIZE};
     struct codec c = codec_encoder(&value);
-    int err = 0;
+    enum err err = 0;
 
     walk_history_state(&c, &state);
     CHECK(!value.overflow);
@@ -69,11 +69,11 @@ static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state s
     return err;
 }
 
-int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
+enum err kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
     uint64_t p[POSITION_NUMBERS] = {}, r[RESTORING_NUMBERS] = {}, q[QUEUE_NUMBERS] = {};
     unsigned format = 0;
-    int err = env_get_format(s->env, txn, &format);
+    enum err err = env_get_format(s->env, txn, &format);
 
     if (err == 0)
         err = env_numbers_get(s->env, txn, "position", p, position_numbers(format));
@@ -97,12 +97,12 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
     return r[LIVE_TABLE] > TABLE_2 ? ERR_CORRUPT : err;
 }
 
-int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
+enum err kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
 {
     struct kv_state state;
     struct view value;
     raft_index installed = 0;
-    int err = kv_read_state(s, txn, &state);
+    enum err err = kv_read_state(s, txn, &state);
 
     *out =
         (struct kv_position){.applied = state.applied, .metadata = state.metadata, .restoring = state.restoring.begin};
@@ -124,7 +124,7 @@ int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
     return err == ERR_NOT_FOUND ? 0 : err; /* there is no configuration yet */
 }
 
-int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
+enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
     const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
     const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
@@ -135,7 +135,7 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
                                            q->created.bytes, q->deleted.keys, q->deleted.bytes};
     /* Outside a restore the record "restoring" stays as it is, and need not be written. */
     const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
-    int err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
+    enum err err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
 
     if (err == 0 && restores)
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
@@ -146,11 +146,11 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
     return err;
 }
 
-int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload)
+enum err kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload)
 {
     struct bytes value = {.limit = INDEX_SIZE + ENTRY_PAYLOAD_MAX};
     struct codec c = codec_encoder(&value);
-    int err;
+    enum err err;
 
     codec_u64(&c, &index);
     bytes_append(&value, payload.data, payload.size);

@@ -60,20 +60,20 @@ const struct env_options kv_env_options = {
         },
 };
 
-static int load_queue_index(struct kv_store *s, struct env_reader *r)
+static enum err load_queue_index(struct kv_store *s, struct env_reader *r)
 {
     struct queue queue = {.env = s->env, .txn = r->txn, .reader = r, .extent = &s->state.queue};
-    const int err = queue_build_index(&queue, s->queue_versions);
+    const enum err err = queue_build_index(&queue, s->queue_versions);
 
     queue_close(&queue);
     return err;
 }
 
-static int load(struct kv_store *s)
+static enum err load(struct kv_store *s)
 {
     struct kv_position position;
     struct env_reader *r = NULL;
-    int err = env_read_begin(s->env, &r);
+    enum err err = env_read_begin(s->env, &r);
 
     if (err != 0)
         return err;
@@ -93,11 +93,11 @@ static int load(struct kv_store *s)
     return err;
 }
 
-static int open_env(struct kv_store *s, const char *path, unsigned readers, struct why *why)
+static enum err open_env(struct kv_store *s, const char *path, unsigned readers, struct why *why)
 {
     struct env_options options = kv_env_options;
     struct kv_quarantine marker;
-    int err = kv_quarantine_read(path, &marker);
+    enum err err = kv_quarantine_read(path, &marker);
 
     if (err != 0)
         return why_set(why, err, "%s" KV_QUARANTINE_SUFFIX " cannot be read: %s", path, err_text(err));
@@ -125,10 +125,10 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     return err == 0 ? 0 : why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
 }
 
-int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+enum err kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
 {
     struct kv_store *s = xcalloc(1, sizeof *s);
-    int err;
+    enum err err;
 
     s->max_size = MAX(max_size, KV_SIZE_MIN);
     s->reserve = kv_reserve_of(s->max_size);
@@ -160,12 +160,12 @@ void kv_store_close(struct kv_store *s)
     free(s);
 }
 
-int kv_store_position(struct kv_store *s, struct kv_position *out)
+enum err kv_store_position(struct kv_store *s, struct kv_position *out)
 {
     struct kv_quarantine marker = {};
     struct kv_position position;
     struct env_reader *r;
-    int err = env_read_begin(s->env, &r);
+    enum err err = env_read_begin(s->env, &r);
 
     if (err != 0)
         return err;
@@ -189,12 +189,12 @@ void kv_store_observe(struct kv_store *s, const struct kv_observer *observer)
 
 /* A command that does not decode although all checksums are right stops the store: skipping it
  * would make this member differ from those that understand it. */
-static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
-                         struct command_result *result)
+static enum err apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                              struct command_result *result)
 {
     const struct kv_tables tables = kv_write_txn_tables(s);
     struct command c;
-    int err = 0;
+    enum err err = 0;
 
     if (command_decode(entry_payload(e), &c) != 0)
         return ERR_CORRUPT;
@@ -211,7 +211,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
     return kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
 }
 
-static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
+static enum err apply_config(struct kv_store *s, struct entry *e, raft_index index)
 {
     struct members members;
 
@@ -231,7 +231,7 @@ static bool is_visible_to_readers(MDB_env *mdb, uint64_t txn_id)
 }
 
 /* Ends the open transaction, and with it its cursors: commits if err is 0, else aborts. */
-static int open_end(struct kv_store *s, int err)
+static enum err open_end(struct kv_store *s, enum err err)
 {
     const uint64_t txn_id = mdb_txn_id(s->open.txn);
     MDB_env *mdb = mdb_txn_env(s->open.txn);
@@ -256,9 +256,9 @@ static int open_end(struct kv_store *s, int err)
     return err;
 }
 
-static int open_begin(struct kv_store *s)
+static enum err open_begin(struct kv_store *s)
 {
-    int err = env_failure(s->env);
+    enum err err = env_failure(s->env);
 
     CHECK(s->open.txn == NULL);
     if (err != 0) /* the entries that caused it remain its explanation */
@@ -276,7 +276,7 @@ static int open_begin(struct kv_store *s)
 }
 
 /* Commits the open transaction if err is 0, and otherwise aborts it. */
-static int commit(struct kv_store *s, int err)
+static enum err commit(struct kv_store *s, enum err err)
 {
     const raft_index last = s->open.state.applied.index;
     bool needs_trim = false;
@@ -307,16 +307,16 @@ static int commit(struct kv_store *s, int err)
 /* Commits an empty transaction. LMDB reuses pages freed by a transaction only in the next but one,
  * and only then can they be returned to the disk (env_trim). If these pages are the only free ones,
  * the next transaction would fail for ever without an empty one in between. */
-static int commit_empty(struct kv_store *s)
+static enum err commit_empty(struct kv_store *s)
 {
-    int err = open_begin(s);
+    enum err err = open_begin(s);
 
     return err == 0 ? commit(s, 0) : err;
 }
 
 /* Sets *result only for a command. */
-static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
-                       struct command_result *result)
+static enum err apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                            struct command_result *result)
 {
     struct raft_pos pos = entry_pos(e);
 
@@ -338,9 +338,9 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
 
 /* After a transaction that found no space: returns the pages that it has written, and those that
  * its predecessor has freed. Returns ERR_NO_SPACE, or a worse error. */
-static int reclaim_after_failure(struct kv_store *s)
+static enum err reclaim_after_failure(struct kv_store *s)
 {
-    int err = 0;
+    enum err err = 0;
 
     env_trim_end(s->env);
     err = commit_empty(s);
@@ -362,11 +362,11 @@ static bool ends_batch(const struct changes *list, const struct entry *next)
     return changes_users && entry_type(next) == RAFT_COMMAND && command_op_of(next) != COMMAND_AUTH;
 }
 
-int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
-                       struct command_result *results, uint64_t *hashes, struct changes **changes)
+enum err kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                            struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct changes *list = NULL;
-    int err = s->open.txn == NULL ? open_begin(s) : 0;
+    enum err err = s->open.txn == NULL ? open_begin(s) : 0;
 
     CHECK(count > 0);
     if (err != 0)
@@ -461,10 +461,10 @@ static bool needs_freed_pages(struct kv_store *s, uint64_t used_before)
     return env_disk_free(s->env) < 2 * KV_DISK_RESERVE;
 }
 
-static int commit_and_return_pages(struct kv_store *s)
+static enum err commit_and_return_pages(struct kv_store *s)
 {
     const uint64_t before = kv_all_committed(s);
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(s->env);
     plan_flush(s);
@@ -482,17 +482,17 @@ static int commit_and_return_pages(struct kv_store *s)
     return err;
 }
 
-static int discard_open(struct kv_store *s)
+static enum err discard_open(struct kv_store *s)
 {
-    const int err = open_end(s, ERR_CORRUPT);
+    const enum err err = open_end(s, ERR_CORRUPT);
 
     kv_update_pending(s);
     return err;
 }
 
-int kv_store_commit(struct kv_store *s)
+enum err kv_store_commit(struct kv_store *s)
 {
-    int err = 0;
+    enum err err = 0;
 
     /* A commit could spread the corruption. The log still has the entries. */
     if (s->open.txn != NULL && atomic_load(&s->quarantined))
@@ -504,7 +504,7 @@ int kv_store_commit(struct kv_store *s)
     return err;
 }
 
-int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+enum err kv_store_explain(const struct kv_store *s, enum err err, struct why *why)
 {
     const char *const error = env_error_text(err);
 
@@ -526,10 +526,10 @@ bool kv_store_is_replaced(struct kv_store *s)
     return env_is_replaced(s->env);
 }
 
-int kv_store_sync(struct kv_store *s, raft_index *synced)
+enum err kv_store_sync(struct kv_store *s, raft_index *synced)
 {
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
     /* before the flush, which covers everything that is committed by now */
     raft_index applied = err == 0 ? kv_read_txn_applied(t) : 0;
 
@@ -542,13 +542,13 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
     return err;
 }
 
-int kv_store_stats(struct kv_store *s, struct kv_stats *out)
+enum err kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
     const long long open_keys = atomic_load(&s->open_keys);
     uint64_t keys = 0, leases = 0;
     bool has_users = false;
     struct kv_read_txn *t = NULL;
-    int err = kv_read_txn_open(s, &t);
+    enum err err = kv_read_txn_open(s, &t);
 
     if (err == 0)
         err = queue_count_keys(&t->queue, &t->cursors.records.table, &keys);

@@ -36,10 +36,10 @@ struct reader;
  * kv_store_space reports: a committed entry is applied even if it exceeds the limit. `readers` is
  * the maximum number of open read transactions. The errors are as for log_store_open. ERR_CORRUPT
  * means that the store is unusable (see kv_store_set_aside). */
-int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why);
+enum err kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why);
 void kv_store_close(struct kv_store *s); /* `s` may be NULL; nothing may be open or uncommitted */
 /* Removes a closed store and all files that belong to it. Returns 0 if there is none. */
-int kv_store_remove(const char *path);
+enum err kv_store_remove(const char *path);
 
 struct kv_position {
     struct raft_pos applied;
@@ -59,7 +59,7 @@ struct kv_position {
      * members. */
     uint64_t hash;
 };
-int kv_store_position(struct kv_store *s, struct kv_position *out);
+enum err kv_store_position(struct kv_store *s, struct kv_position *out);
 
 /* Applies entries in the open transaction, and begins one if there is none. The entries must be
  * consecutive, and follow the last applied entry.
@@ -80,11 +80,11 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * applied again: immediately after ERR_AGAIN, and once the disk has space after ERR_NO_SPACE. After
  * any other error, such as ERR_IO or ERR_CORRUPT, the store cannot continue. A conditional command
  * whose outcome depends on a corrupt record also causes ERR_CORRUPT. */
-int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
-                       struct command_result *results, uint64_t *hashes, struct changes **changes);
+enum err kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                            struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* Works like kv_store_apply_for, as if clients waited for all entries, but does not stop early. */
-static inline int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count,
-                                 struct command_result *results, uint64_t *hashes, struct changes **changes)
+static inline enum err kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count,
+                                      struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
 }
@@ -93,17 +93,17 @@ struct metadata kv_store_metadata(const struct kv_store *s);
 /* Appends all users, roles and rate limits to *records, with auth_update_add. Only the applier may
  * call it. Returns ERR_CORRUPT if it has omitted corrupt records, and ERR_NO_RESOURCES as for
  * kv_read_txn_open. */
-int kv_store_read_auth(struct kv_store *s, struct bytes *records);
+enum err kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits the applied entries, with the position and configuration, so that read transactions show
  * them. Returns 0 if there is nothing to commit. It also deletes some of the history below the
  * compact revision, and merges some of the update queue, even if nothing was applied. The errors
  * are as for kv_store_apply, plus ERR_CORRUPT if the store has been quarantined meanwhile. Only the
  * applier may call it. */
-int kv_store_commit(struct kv_store *s);
+enum err kv_store_commit(struct kv_store *s);
 /* Explains the error that kv_store_apply or kv_store_commit has just returned: fills *why with the
  * failed entry and with LMDB's or the system's own message. If an earlier error has stopped the
  * store, it names the entry of that error. Returns `err`. Only the applier may call it. */
-int kv_store_explain(const struct kv_store *s, int err, struct why *why);
+enum err kv_store_explain(const struct kv_store *s, enum err err, struct why *why);
 /* Returns whether a commit has cleanup to do: deleting history rows below the compact revision, or
  * releasing free pages or merging the update queue because the disk needs the space. Only the
  * applier may call it. */
@@ -138,13 +138,14 @@ struct kv_as_of {
 /* Reads the newest record of one key, without waiting for a commit. The value is appended to
  * *value, and out->value points to it. *as_of is set even on ERR_NOT_FOUND. ERR_NO_RESOURCES and
  * ERR_CORRUPT are as for read transactions (below). Any thread may call it. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of);
+enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                      struct kv_as_of *as_of);
 /* Works like kv_store_get, for the lease whose record has this key (wire/record.h). */
-int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
-                       struct kv_as_of *as_of);
+enum err kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                            struct kv_as_of *as_of);
 /* Sets *as_of as kv_store_get would, without reading a key. Returns 0, ERR_NO_RESOURCES or
  * ERR_CORRUPT. */
-int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
+enum err kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
 /* Returns an index up to which kv_store_get shows all changes. This is normally the last applied
  * entry. However, an entry that changes many keys, and all entries after it, become visible only
  * after kv_store_commit. */
@@ -162,7 +163,7 @@ uint64_t kv_store_steps(const struct kv_store *s);
 
 /* Flushes the store, and sets *synced to the index up to which it is durable. If an error has
  * stopped the store (kv_store_apply_for), it returns that error. */
-int kv_store_sync(struct kv_store *s, raft_index *synced);
+enum err kv_store_sync(struct kv_store *s, raft_index *synced);
 
 /* Returns whether the store's file was replaced by something other than raftd. Any thread may call
  * it. */
@@ -175,14 +176,14 @@ bool kv_store_is_replaced(struct kv_store *s);
  * often, because the log also needs the disk. Returns ERR_STOPPED if *cancel becomes true, and may
  * return ERR_IO or ERR_CORRUPT. On ERR_NO_SPACE, it sets out->size if the size is known. An error
  * leaves no file. */
-int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
-                  struct dump_id *out);
+enum err kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path,
+                       const atomic_bool *cancel, struct dump_id *out);
 /* Writes a backup to `file`. A backup is like a snapshot, but omits the records of any restore in
  * progress. `file` must be empty and open for writing. It is not synced, and the caller keeps
  * ownership of it. `auth` is the authentication mode according to this member's options. It pauses
  * like kv_store_dump. */
-int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
-                    struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
+enum err kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
+                         struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
  * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
  * loaded into a second LMDB file, which replaces the old file only when all of the snapshot has
@@ -193,22 +194,22 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
  *
  * Only the applier may call it, with nothing uncommitted. Returns ERR_STOPPED if *cancel becomes
  * true. The other errors are as for kv_store_apply. */
-int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
+enum err kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
 /* Removes a snapshot file if possible. That can take seconds, which kv_store_steps shows. */
 void kv_store_remove_snapshot(struct kv_store *s, const char *path);
 /* Fills a new store durably with the records of a backup whose header has been read. The position,
  * members and metadata come from *as. The backup's users are restored only if as->metadata.auth
  * equals metadata.auth in the backup's header. After an error, which may be backup->err, the store
  * stays empty. */
-int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as);
+enum err kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as);
 
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
  * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */
-int kv_store_move(struct kv_store *s, const struct kv_position *as);
+enum err kv_store_move(struct kv_store *s, const struct kv_position *as);
 /* Applies the next entry, which must be a COMMAND_BUMP, durably like kv_store_move. The store's
  * position jumps to the index that the entry names (command_bump_of), and the keys and the history
  * are unchanged. Sets *hash to the store's new hash. After an error, retry with the same entry. */
-int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
+enum err kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
 
 /* Pauses between two pieces of a snapshot or backup, to leave the disk and the processor to other
  * work. `began` is the clock_now_ms time at which the last piece began. The pause is twice as long
@@ -221,25 +222,25 @@ void kv_dump_pause(uint64_t began, const atomic_bool *cancel);
 /* Quarantines the store: creates a marker file, which records that the store must not be read until
  * a snapshot is loaded, even after a restart. Any thread may call it. If the file cannot be written
  * (ERR_NO_SPACE, ERR_IO), the quarantine lasts only until the process ends. */
-int kv_store_quarantine(struct kv_store *s, const char *reason);
+enum err kv_store_quarantine(struct kv_store *s, const char *reason);
 /* Works like kv_store_quarantine, for the closed store at `path`. */
-int kv_store_quarantine_closed(const char *path, const char *reason);
+enum err kv_store_quarantine_closed(const char *path, const char *reason);
 /* Returns true if the closed store at `path` is quarantined, or if its quarantine file cannot be
  * read. */
 bool kv_store_is_quarantined_closed(const char *path);
 /* Ends the quarantine of a store that is known to be valid, by removing the marker file. Do not
  * call it during kv_store_quarantine or kv_store_load. */
-int kv_store_end_quarantine(struct kv_store *s);
+enum err kv_store_end_quarantine(struct kv_store *s);
 /* Renames a store for which kv_store_open has returned ERR_CORRUPT, so that the next open creates
  * an empty store that is quarantined with `reason`. A call interrupted by a crash can be
  * repeated. */
-int kv_store_set_aside(const char *path, const char *reason, struct why *why);
+enum err kv_store_set_aside(const char *path, const char *reason, struct why *why);
 /* Reverses kv_store_set_aside, so that the next kv_store_open uses the original store again. This
  * is useful if an intact store was taken to be corrupt, for example because a log entry crashed the
  * process. The function also works if the quarantine's marker file calls the store unreadable, but
  * the store has not been renamed yet. The store stays quarantined. Returns 0 if there is nothing to
  * reverse. */
-int kv_store_take_back(const char *path, struct why *why);
+enum err kv_store_take_back(const char *path, struct why *why);
 /* Checks the structure of all pages, unless the store uses more than max_bytes. Returns true if a
  * page is invalid or unreadable, and sets *page to its number. Call it before any other thread uses
  * the store. */
@@ -251,18 +252,18 @@ bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t
 struct kv_page_pass {
     uint64_t offset, page;
 };
-int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel);
+enum err kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel);
 /* Verifies the records after the key *after, or from the first key if *after is empty. It checks at
  * most `max` records and not much more than `bytes`, and sets *after to the last key checked.
  * Returns ERR_NOT_FOUND at the end of the store. ERR_CORRUPT means that the record *after is
  * corrupt, or that a page is corrupt, in which case *after is unchanged. Retry later after
  * ERR_NO_RESOURCES. Any thread may call it. */
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked);
+enum err kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked);
 /* Verifies the leases, like kv_store_scrub. */
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked);
+enum err kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked);
 /* Verifies all users, roles and rate limits, like kv_store_scrub but in one call. It therefore
  * returns ERR_NOT_FOUND on success, and never 0. */
-int kv_store_scrub_auth(struct kv_store *s, unsigned *checked);
+enum err kv_store_scrub_auth(struct kv_store *s, unsigned *checked);
 /* kv_store_scrub_history verifies the history rows and their old records, like kv_store_scrub. A
  * pass over the whole history begins with a zeroed struct, and ends at the revision that was
  * current when the pass began. After ERR_CORRUPT, the corruption is in the revision pass->corrupt
@@ -271,8 +272,8 @@ struct kv_history_pass {
     struct history_position next;
     raft_index last, corrupt;
 };
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
-                           unsigned *checked);
+enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
+                                unsigned *checked);
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
@@ -285,7 +286,7 @@ struct kv_stats {
     unsigned readers;        /* open read transactions */
 };
 /* If the store cannot be read, this returns the error, but still sets the sizes. */
-int kv_store_stats(struct kv_store *s, struct kv_stats *out);
+enum err kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Returns the bytes that the store uses without its history (kv_stats.bytes_used), including
  * applied but uncommitted changes. Any thread may call it. */
 uint64_t kv_store_used(const struct kv_store *s);
@@ -341,7 +342,7 @@ struct kv_space kv_store_measure_space(struct kv_store *s);
 /* ---- read transactions: the store as of one commit ---- */
 struct kv_read_txn;
 /* Opens a read transaction. Returns ERR_NO_RESOURCES if too many are open. */
-int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
+enum err kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
 void kv_read_txn_close(struct kv_read_txn *t); /* `t` may be NULL */
 raft_index kv_read_txn_applied(const struct kv_read_txn *t);
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t);
@@ -351,20 +352,20 @@ const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t);
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 /* Reads one key, whose value is valid until kv_read_txn_close. Returns ERR_NOT_FOUND if the key is
  * absent, and ERR_CORRUPT if its record is corrupt. */
-int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
+enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
 /* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
  * returns the keys in memcmp order, and ERR_NOT_FOUND at the end. For a corrupt record it returns
  * ERR_CORRUPT and sets out->key, and the next call continues after that key. A record's key is
  * valid only until the next seek, next or kv_read_txn_run. */
-int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
-int kv_read_txn_next(struct kv_read_txn *t, struct record *out);
+enum err kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
+enum err kv_read_txn_next(struct kv_read_txn *t, struct record *out);
 /* These functions read the lease with this key (wire/record.h), or the first lease after `after`.
  * An empty `after` finds the first of all leases. The errors are as for kv_read_txn_next. */
-int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out);
-int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out);
+enum err kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out);
+enum err kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out);
 /* Finds the first key from `from` on that has a TTL. The errors are as for kv_read_txn_next.
  * out->key is valid until the next call. */
-int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
+enum err kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
 /* The following functions scan the lease index, which lists all keys that expire, without reading
  * records. The keys with their own TTL come first, under the lease id 0. They are followed by the
  * keys of each lease, from KV_FIRST_LEASE on. The seek finds the first item that is not less than
@@ -374,17 +375,17 @@ struct leased_key {
     uint64_t lease;
     struct view key;
 };
-int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out);
-int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out);
+enum err kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out);
+enum err kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out);
 
 /* Runs a client's read-only transaction (kv_txn_read). `budget` limits the work, and each record
  * that is read counts as slightly more than its size. Returns ERR_TIMEOUT if the budget is
  * exhausted. */
-int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
-                    struct command_result *result);
+enum err kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
+                         struct command_result *result);
 /* Lists all keys that are attached to `lease`, without their values. It works like kv_read_txn_run
  * with a single READ step. `lease` must not be 0. */
-int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
-                       struct command_result *result);
+enum err kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
+                            struct command_result *result);
 
 #endif

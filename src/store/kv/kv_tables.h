@@ -49,30 +49,31 @@ enum row_side {
  * `append`. Moving to an adjacent row is fast. */
 struct kv_rows {
     void *context;
-    int (*find)(void *context, struct history_position position, enum row_side side, struct history_row *out);
+    enum err (*find)(void *context, struct history_position position, enum row_side side, struct history_row *out);
     /* Reads the record that a row's change has replaced. `key` and `old` come from the row. The
      * record's bytes replace the content of *buffer. */
-    int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
+    enum err (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer,
+                         struct record *out);
     /* Adds the history row for the change that the next kv_tables.write will make. `old` is the
      * record that the last kv_tables.find returned, or all zeros if it found none. In row->old,
      * only the revision has to be set. This callback is NULL in read-only tables. */
-    int (*append)(void *context, const struct history_row *row, const struct record *old);
+    enum err (*append)(void *context, const struct history_row *row, const struct record *old);
     /* Makes appended rows visible to `find`, which may miss them until then. It invalidates all
      * views, including those of records. This callback is NULL if appended rows are visible at
      * once. */
-    int (*flush)(void *context);
+    enum err (*flush)(void *context);
 };
 
 /* Makes all appended rows visible. Call it before reading rows while applying an entry. */
-static inline int kv_rows_settle(const struct kv_rows *rows)
+static inline enum err kv_rows_settle(const struct kv_rows *rows)
 {
     return rows->flush != NULL ? rows->flush(rows->context) : 0;
 }
 
 /* Reads the first row at or after *next, and advances *next past that row. */
-static inline int kv_rows_take(const struct kv_rows *rows, struct history_position *next, struct history_row *out)
+static inline enum err kv_rows_take(const struct kv_rows *rows, struct history_position *next, struct history_row *out)
 {
-    int err = rows->find(rows->context, *next, ROW_FROM, out);
+    enum err err = rows->find(rows->context, *next, ROW_FROM, out);
 
     if (err == 0)
         *next = (struct history_position){out->position.revision, out->position.number + 1};
@@ -80,8 +81,8 @@ static inline int kv_rows_take(const struct kv_rows *rows, struct history_positi
 }
 
 /* Works like `read_old`, but sets *out to all zeros if the row's change has created the key. */
-static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struct history_old old, struct bytes *buffer,
-                              struct record *out)
+static inline enum err kv_rows_old(const struct kv_rows *rows, struct view key, struct history_old old,
+                                   struct bytes *buffer, struct record *out)
 {
     *out = (struct record){};
     return old.revision != 0 ? rows->read_old(rows->context, key, old, buffer, out) : 0;
@@ -94,9 +95,9 @@ struct kv_auth_table {
     void *context;
     /* Looks up a record, whose views are valid until the next call. Returns ERR_NOT_FOUND if it is
      * absent, and ERR_CORRUPT if it is corrupt. */
-    int (*find)(void *context, struct view key, unsigned flags, struct record *out);
+    enum err (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* Writes a record. A revision of 0 deletes the record with that key, which must exist. */
-    int (*write)(void *context, const struct record *r);
+    enum err (*write)(void *context, const struct record *r);
 };
 
 /* The interface to keys and leases. A view that one of the four callbacks below returns is valid
@@ -104,16 +105,16 @@ struct kv_auth_table {
  * Every lookup may return ERR_NOT_FOUND. */
 struct kv_tables {
     void *context;
-    int (*find)(void *context, struct view key, unsigned flags, struct record *out);
+    enum err (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* Finds the first key that is attached to `lease`. NULL in tables that never revoke a lease. */
-    int (*find_leased)(void *context, uint64_t lease, struct view *key);
+    enum err (*find_leased)(void *context, uint64_t lease, struct view *key);
     /* Writes `change`. Its key must be the one that the last `find` searched for or returned. If
      * this callback is NULL, a command's changes go only to the change list, and `find` does not
      * see them. */
-    int (*write)(void *context, const struct key_change *change);
+    enum err (*write)(void *context, const struct key_change *change);
     /* Replaces the record of the last `find` with one that differs only in the start time of its
      * TTL (started_ms). This callback is NULL if `write` is. */
-    int (*renew)(void *context, const struct record *r);
+    enum err (*renew)(void *context, const struct record *r);
     struct kv_rows rows;                /* all zeros if these tables have no history */
     struct kv_auth_table auth;          /* all zeros if these tables never apply a COMMAND_AUTH */
     const struct kv_observer *observer; /* is told each change before `write`; may be NULL */
@@ -121,8 +122,8 @@ struct kv_tables {
 
 /* Finds the record after `key`, which must be the key that was found last. `flags` must include
  * KV_FIND_FROM. */
-static inline int kv_tables_find_after(const struct kv_tables *tables, struct view key, unsigned flags,
-                                       struct record *out)
+static inline enum err kv_tables_find_after(const struct kv_tables *tables, struct view key, unsigned flags,
+                                            struct record *out)
 {
     uint8_t after[RECORD_KEY_MAX + 1];
 

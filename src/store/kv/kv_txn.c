@@ -35,14 +35,14 @@ static unsigned among(const struct txn_step *step)
 }
 
 /* For the result of a `find` in the step's range: makes *r all zero unless it is a record of it. */
-static int keep_within(const struct txn_step *step, int err, struct record *r)
+static enum err keep_within(const struct txn_step *step, enum err err, struct record *r)
 {
     if (err != 0 || !txn_range_has(step, r->key))
         *r = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int find_first(struct kv_applying *a, const struct txn_step *step, unsigned flags, struct record *out)
+static enum err find_first(struct kv_applying *a, const struct txn_step *step, unsigned flags, struct record *out)
 {
     const struct kv_tables *t = a->tables;
 
@@ -52,7 +52,7 @@ static int find_first(struct kv_applying *a, const struct txn_step *step, unsign
 }
 
 /* Replaces *r by the record that follows it in the step's range; all zero: there is none. */
-static int find_next(struct kv_applying *a, const struct txn_step *step, struct record *r)
+static enum err find_next(struct kv_applying *a, const struct txn_step *step, struct record *r)
 {
     if (is_of_one_key(step)) {
         *r = (struct record){};
@@ -84,10 +84,10 @@ static bool is_chosen(const struct chosen *chosen, unsigned place)
     return (chosen->bits[place / 64] >> place % 64 & 1) != 0;
 }
 
-static int compare(struct kv_applying *a, const struct txn_step *step, bool *holds)
+static enum err compare(struct kv_applying *a, const struct txn_step *step, bool *holds)
 {
     struct record r;
-    int err = find_first(a, step, KV_FIND_VERIFIED, &r);
+    enum err err = find_first(a, step, KV_FIND_VERIFIED, &r);
 
     *holds = txn_holds(step, &r); /* for an empty range this compares with an absent key */
     while (*holds && record_exists(&r)) {
@@ -98,7 +98,7 @@ static int compare(struct kv_applying *a, const struct txn_step *step, bool *hol
     return err;
 }
 
-static int check_read(struct kv_applying *a, const struct txn_step *step)
+static enum err check_read(struct kv_applying *a, const struct txn_step *step)
 {
     const struct metadata *m = a->metadata;
 
@@ -113,12 +113,12 @@ static int check_read(struct kv_applying *a, const struct txn_step *step)
     return 0;
 }
 
-static int check_put(struct kv_applying *a, const struct txn_step *step)
+static enum err check_put(struct kv_applying *a, const struct txn_step *step)
 {
     const struct kv_tables *t = a->tables;
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct record r;
-    int err = 0;
+    enum err err = 0;
 
     if (step->keeps_value || step->keeps_lease) {
         err = t->find(t->context, step->key, KV_FIND_VERIFIED | among(step), &r);
@@ -137,7 +137,7 @@ static int check_put(struct kv_applying *a, const struct txn_step *step)
 }
 
 /* Makes the outcome COMMAND_ABSENT if the store lacks something that the step needs. */
-static int check_step(struct kv_applying *a, const struct txn_step *step)
+static enum err check_step(struct kv_applying *a, const struct txn_step *step)
 {
     if (step->kind == TXN_PUT)
         return check_put(a, step);
@@ -146,14 +146,14 @@ static int check_step(struct kv_applying *a, const struct txn_step *step)
     return 0;
 }
 
-static int choose_steps(struct kv_applying *a, struct view steps, struct chosen *chosen)
+static enum err choose_steps(struct kv_applying *a, struct view steps, struct chosen *chosen)
 {
     unsigned to_skip = 0, compares = 0;
     struct txn_step step;
 
     for (unsigned place = 0; txn_take(&steps, &step); place++) {
         bool holds = true;
-        int err = 0;
+        enum err err = 0;
 
         /* A comparison is made even if it is skipped, so that the client learns of all that
          * fail. */
@@ -185,12 +185,12 @@ static int choose_steps(struct kv_applying *a, struct view steps, struct chosen 
 /* ---- the second pass: what each step does ---- */
 
 /* Notes the lease that a PUT's key will have, for watches. */
-static int note_lease_of_put(struct kv_applying *a, const struct txn_step *step)
+static enum err note_lease_of_put(struct kv_applying *a, const struct txn_step *step)
 {
     struct record next = {.lease = step->lease};
 
     if (step->keeps_lease) {
-        const int err = kv_applying_find(a, step->key, among(step), &next);
+        const enum err err = kv_applying_find(a, step->key, among(step), &next);
 
         if (err != 0)
             return err;
@@ -200,7 +200,7 @@ static int note_lease_of_put(struct kv_applying *a, const struct txn_step *step)
     return kv_applying_note_lease(a, next.lease);
 }
 
-static int run_put(struct kv_applying *a, const struct txn_step *step)
+static enum err run_put(struct kv_applying *a, const struct txn_step *step)
 {
     struct record next = {.key = step->key,
                           .value = step->value,
@@ -209,7 +209,7 @@ static int run_put(struct kv_applying *a, const struct txn_step *step)
                           .is_lease = step->is_lease};
     struct bytes kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record old;
-    int err = note_lease_of_put(a, step);
+    enum err err = note_lease_of_put(a, step);
 
     if (err == 0)
         err = kv_applying_find(a, step->key, among(step), &old);
@@ -229,11 +229,11 @@ static int run_put(struct kv_applying *a, const struct txn_step *step)
 }
 
 /* Each turn erases the first record that is left in the range. */
-static int erase_range(struct kv_applying *a, const struct txn_step *step)
+static enum err erase_range(struct kv_applying *a, const struct txn_step *step)
 {
     for (;;) {
         struct record r;
-        int err = find_first(a, step, 0, &r);
+        enum err err = find_first(a, step, 0, &r);
 
         if (err != 0 || !record_exists(&r))
             return err;
@@ -243,12 +243,12 @@ static int erase_range(struct kv_applying *a, const struct txn_step *step)
     }
 }
 
-static int erase_keys_of_lease(struct kv_applying *a, uint64_t lease)
+static enum err erase_keys_of_lease(struct kv_applying *a, uint64_t lease)
 {
     for (;;) {
         struct view key;
         struct record r;
-        int err = a->tables->find_leased(a->tables->context, lease, &key);
+        enum err err = a->tables->find_leased(a->tables->context, lease, &key);
 
         if (err == ERR_NOT_FOUND)
             return 0;
@@ -265,9 +265,9 @@ static int erase_keys_of_lease(struct kv_applying *a, uint64_t lease)
     }
 }
 
-static int run_delete(struct kv_applying *a, const struct txn_step *step)
+static enum err run_delete(struct kv_applying *a, const struct txn_step *step)
 {
-    int err = erase_range(a, step);
+    enum err err = erase_range(a, step);
 
     if (err != 0 || !step->is_lease || !is_of_one_key(step))
         return err;
@@ -296,11 +296,11 @@ static bool only_counts(const struct txn_step *step, uint64_t taken)
     return taken == step->limit && !is_of_one_key(step) && !step->is_lease;
 }
 
-static int count_range(struct kv_applying *a, const struct txn_step *step, raft_index revision, uint64_t *out)
+static enum err count_range(struct kv_applying *a, const struct txn_step *step, raft_index revision, uint64_t *out)
 {
     const struct key_span keys = {step->key, step->end};
     struct key_count count = {.revision = a->metadata->store_revision};
-    int err = kv_count_live(a->tables, keys, &count.keys);
+    enum err err = kv_count_live(a->tables, keys, &count.keys);
 
     if (err == 0)
         err = kv_count_move(a->tables, keys, revision, &count);
@@ -308,10 +308,10 @@ static int count_range(struct kv_applying *a, const struct txn_step *step, raft_
     return err;
 }
 
-static int read_present(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
+static enum err read_present(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
 {
     struct record r;
-    int err = find_first(a, step, KV_FIND_VERIFIED, &r);
+    enum err err = find_first(a, step, KV_FIND_VERIFIED, &r);
 
     while (record_exists(&r) && !a->output->overflow) {
         if (only_counts(step, *count))
@@ -322,10 +322,10 @@ static int read_present(struct kv_applying *a, const struct txn_step *step, uint
     return err;
 }
 
-static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
+static enum err read_past(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
 {
     struct kv_past *past = NULL;
-    int err = 0;
+    enum err err = 0;
 
     /* An earlier step has found no space for its history. The transaction stands, without a
      * response. */
@@ -356,10 +356,10 @@ static bool reads_past(const struct kv_applying *a, const struct txn_step *step)
     return step->store_revision < a->metadata->store_revision;
 }
 
-static int run_read(struct kv_applying *a, const struct txn_step *step)
+static enum err run_read(struct kv_applying *a, const struct txn_step *step)
 {
     struct txn_item end = {.kind = TXN_ITEM_RANGE_END, .store_revision = a->metadata->store_revision};
-    int err = 0;
+    enum err err = 0;
 
     if (tables_are_outdated(a))
         return ERR_INVALID;
@@ -373,7 +373,7 @@ static int run_read(struct kv_applying *a, const struct txn_step *step)
     return err;
 }
 
-static int run_step(struct kv_applying *a, const struct txn_step *step)
+static enum err run_step(struct kv_applying *a, const struct txn_step *step)
 {
     switch ((enum txn_kind)step->kind) {
     case TXN_COMPARE:
@@ -392,10 +392,10 @@ static int run_step(struct kv_applying *a, const struct txn_step *step)
     return 0;
 }
 
-static int run_steps(struct kv_applying *a, struct view steps, const struct chosen *chosen)
+static enum err run_steps(struct kv_applying *a, struct view steps, const struct chosen *chosen)
 {
     struct txn_step step;
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned place = 0; err == 0 && txn_take(&steps, &step); place++) {
         if (is_chosen(chosen, place))
@@ -418,10 +418,10 @@ static void close_output(struct kv_applying *a)
     result->output_size = a->output->size - result->output_at;
 }
 
-int kv_txn_apply(struct kv_applying *a, struct view steps)
+enum err kv_txn_apply(struct kv_applying *a, struct view steps)
 {
     struct chosen chosen;
-    int err = 0;
+    enum err err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
     if (is_awaited(a))
@@ -440,8 +440,8 @@ out:
     return err;
 }
 
-int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct metadata *metadata,
-                struct bytes *output, struct command_result *result)
+enum err kv_txn_read(const struct kv_tables *tables, struct view steps, const struct metadata *metadata,
+                     struct bytes *output, struct command_result *result)
 {
     struct metadata unchanged = *metadata;
     struct kv_applying a = {.tables = tables, .metadata = &unchanged, .result = result, .output = output};

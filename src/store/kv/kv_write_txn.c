@@ -9,7 +9,7 @@ static bool is_step_of_count(unsigned flags)
     return (flags & KV_FIND_KEY) != 0 && (flags & KV_FIND_NEXT) != 0;
 }
 
-static int move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
+static enum err move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
 {
     if (is_step_of_count(flags))
         return queue_cursor_step(c);
@@ -19,13 +19,13 @@ static int move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
 }
 
 /* Reads the current record of the key at the cursor into s->open.found, and records its base. */
-static int read_found(struct kv_store *s)
+static enum err read_found(struct kv_store *s)
 {
     struct key_state *k = &s->open.keys.at;
     struct record row = {};
     MDB_val value = k->row;
     uint64_t hash = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (k->has_row)
         err = kv_record_head(k->key, &k->row, &row, &hash);
@@ -40,9 +40,9 @@ static int read_found(struct kv_store *s)
 
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
  * leases. An absent key has neither. */
-static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
+static enum err find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
 {
-    int err = move_to_key(&s->open.keys, key, flags);
+    enum err err = move_to_key(&s->open.keys, key, flags);
 
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
@@ -59,7 +59,7 @@ static int find_key(struct kv_store *s, struct view key, unsigned flags, struct 
     return kv_record_verify(out, s->open.found_hash);
 }
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct kv_store *s = context;
     const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
@@ -70,16 +70,16 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     return find_key(s, key, flags, out);
 }
 
-static int find_leased(void *context, uint64_t lease, struct view *key)
+static enum err find_leased(void *context, uint64_t lease, struct view *key)
 {
     struct kv_store *s = context;
 
     return kv_record_find_leased(&s->open.cursors, lease, view_of(NULL, 0), key);
 }
 
-static int write_key(struct kv_store *s, const struct key_change *change)
+static enum err write_key(struct kv_store *s, const struct key_change *change)
 {
-    int err = kv_queue_write(s, change);
+    enum err err = kv_queue_write(s, change);
 
     s->open.state.records -= s->open.found_hash;
     if (err == 0 && kv_has_index(&s->open.state))
@@ -87,7 +87,7 @@ static int write_key(struct kv_store *s, const struct key_change *change)
     return err;
 }
 
-static int write_record(struct kv_store *s, const struct key_change *change)
+static enum err write_record(struct kv_store *s, const struct key_change *change)
 {
     const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
 
@@ -99,15 +99,15 @@ static int write_record(struct kv_store *s, const struct key_change *change)
     return write_key(s, change);
 }
 
-static int write_change(void *context, const struct key_change *change)
+static enum err write_change(void *context, const struct key_change *change)
 {
     struct kv_store *s = context;
-    const int err = write_record(s, change);
+    const enum err err = write_record(s, change);
 
     return err == 0 ? kv_rows_flush_if_many(s) : err;
 }
 
-static int renew(void *context, const struct record *r)
+static enum err renew(void *context, const struct record *r)
 {
     return write_record(context, &(struct key_change){.kind = KEY_SET, .record = *r});
 }

@@ -26,10 +26,11 @@
 
 /* The last error of this thread. */
 static thread_local struct {
-    int rc, err;
+    int rc;
+    enum err err;
 } last;
 
-static int translate(int rc)
+static enum err translate(int rc)
 {
     switch (rc) {
     case 0:
@@ -64,9 +65,9 @@ static int translate(int rc)
     }
 }
 
-int env_error_of(int rc)
+enum err env_error_of(int rc)
 {
-    const int err = translate(rc);
+    const enum err err = translate(rc);
 
     if (err != 0) {
         last.rc = rc;
@@ -75,14 +76,14 @@ int env_error_of(int rc)
     return err;
 }
 
-const char *env_error_text(int err)
+const char *env_error_text(enum err err)
 {
     if (err != last.err)
         return err_text(err);
     return mdb_strerror(last.rc);
 }
 
-int env_error(struct env *, int rc)
+enum err env_error(struct env *, int rc)
 {
     return env_error_of(rc);
 }
@@ -183,14 +184,14 @@ MDB_val env_val(struct view v)
 
 /* ---- the state of the writer (env_write.c) ---- */
 
-int env_write_failed(struct env *e, int err)
+enum err env_write_failed(struct env *e, enum err err)
 {
     if (err == ERR_IO || err == ERR_CORRUPT)
         atomic_store(&e->failed, err);
     return err;
 }
 
-int env_failure(struct env *e)
+enum err env_failure(struct env *e)
 {
     return atomic_load(&e->failed);
 }
@@ -250,7 +251,7 @@ static int begin_with_handles(struct env *e, struct env_reader *r)
     }
 }
 
-int env_read_begin(struct env *e, struct env_reader **out)
+enum err env_read_begin(struct env *e, struct env_reader **out)
 {
     struct env_reader *r;
     MDB_envinfo info;
@@ -278,7 +279,7 @@ int env_read_begin(struct env *e, struct env_reader **out)
     return env_error(e, rc);
 }
 
-int env_reader_renew(struct env *e, struct env_reader *r)
+enum err env_reader_renew(struct env *e, struct env_reader *r)
 {
     mdb_txn_reset(r->txn);
     return env_error(e, begin_with_handles(e, r));
@@ -303,7 +304,7 @@ void env_read_end(struct env *e, struct env_reader *r)
     env_file_release(f);
 }
 
-int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_cursor **out)
+enum err env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_cursor **out)
 {
     int rc = 0;
 
@@ -316,17 +317,17 @@ int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_c
     return env_error(e, rc);
 }
 
-int env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data)
+enum err env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data)
 {
     MDB_cursor *c;
-    int err = env_reader_cursor(e, r, table, &c);
+    enum err err = env_reader_cursor(e, r, table, &c);
 
     if (err != 0)
         return err;
     return env_error(e, mdb_cursor_get(c, key, data, op));
 }
 
-int env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count)
+enum err env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count)
 {
     MDB_stat st = {};
     int rc = mdb_stat(txn, env_table(e, table), &st);
@@ -351,7 +352,7 @@ int env_put_meta(MDB_txn *txn, const char *name, struct view value)
     return 0;
 }
 
-int env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out)
+enum err env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out)
 {
     MDB_val key = env_val(view_of_text(name));
     MDB_val data;
@@ -369,15 +370,15 @@ int env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out
     return 0;
 }
 
-int env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value)
+enum err env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value)
 {
     return env_error(e, env_put_meta(txn, name, value));
 }
 
-int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count)
+enum err env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count)
 {
     struct view value = {NULL, 0};
-    int err = env_meta_get(e, txn, name, &value);
+    enum err err = env_meta_get(e, txn, name, &value);
 
     memset(out, 0, count * sizeof *out);
     if (err == ERR_NOT_FOUND)
@@ -392,7 +393,7 @@ int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out
     return 0;
 }
 
-int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count)
+enum err env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count)
 {
     uint8_t value[ENV_NUMBERS_MAX * sizeof *numbers] = {};
 
@@ -427,7 +428,7 @@ uint64_t env_table_used(struct env *e, MDB_txn *txn, unsigned table)
     return pages_of(txn, env_table(e, table)) * e->page_size;
 }
 
-int env_sync(struct env *e)
+enum err env_sync(struct env *e)
 {
     struct env_file *f;
     int rc;

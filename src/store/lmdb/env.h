@@ -43,6 +43,7 @@
 #include <stdatomic.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "store/disk/ballast.h"
 #include "store/disk/file.h"
 #include "store/lmdb/guard.h"
@@ -156,7 +157,7 @@ struct env {
     atomic_uint format_changes;
     atomic_size_t format_txn;
     /* The permanent error of a failed write, ERR_IO or ERR_CORRUPT, or 0 if there is none. */
-    atomic_int failed;
+    _Atomic enum err failed;
 
     /* The number of changes (calls of env_put or env_delete) in all committed transactions. The
      * changes of the open transaction are numbered from here on, so they get the same numbers again
@@ -180,10 +181,10 @@ struct env {
  * LMDB 0.9 if the library is 1.0 (or vice versa), and ERR_NO_RESOURCES for a lack of address space.
  * The other errors are ERR_CORRUPT, ERR_NO_SPACE, ERR_PERMISSION and ERR_IO. Every error sets
  * *why. */
-int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
+enum err env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
 /* Checks that LMDB can safely modify every page. It reads most of the file, and the file must not
  * change meanwhile. Returns 0, ERR_CORRUPT or a read error. With LMDB 1.0 it always returns 0. */
-int env_check_pages(struct env *e, struct why *why);
+enum err env_check_pages(struct env *e, struct why *why);
 /* env_check_page_range checks pages like env_check_pages, but in a short read transaction, on any
  * thread, and while the file changes. It checks all branch pages and the free list, but only the
  * leaf pages that begin in the range begin..end. ERR_AGAIN means that a concurrent commit or
@@ -192,7 +193,7 @@ struct env_page_check {
     uint64_t begin, end;       /* offsets in the file */
     const atomic_bool *cancel; /* may be NULL */
 };
-int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page);
+enum err env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page);
 void env_close(struct env *e); /* `e` may be NULL; no reader may be open */
 /* These two calls enclose code in which this thread reads pages of `e`, so that a crash (SIGSEGV,
  * SIGFPE) in that code is reported as corruption of the file (guard.h). They do not nest: the first
@@ -204,12 +205,12 @@ void env_work_end(struct env *e);
 bool env_holds(struct env_reader *r, const void *data, size_t size);
 /* Removes a closed environment, and returns 0 if there is none. An interrupted removal can be
  * repeated. */
-int env_remove(const char *path);
+enum err env_remove(const char *path);
 
 /* Raises the format and creates the new format's tables. This takes effect if `txn` commits. */
-int env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
+enum err env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
 /* Reads the format as of the transaction `txn`. It may return ERR_CORRUPT. */
-int env_get_format(struct env *e, MDB_txn *txn, unsigned *out);
+enum err env_get_format(struct env *e, MDB_txn *txn, unsigned *out);
 
 MDB_dbi env_table(const struct env *e, unsigned which);
 /* Converts a view to an MDB_val. LMDB does not write through the result, although its type is not
@@ -218,23 +219,23 @@ MDB_val env_val(struct view v);
 
 /* Converts an LMDB or errno code to an enum err. For a write, ERR_IO and ERR_CORRUPT are permanent:
  * all later writes fail with the same error. */
-int env_error(struct env *e, int rc);
+enum err env_error(struct env *e, int rc);
 /* Returns LMDB's or the system's own message for `err`, if `err` is the last result of env_error in
  * this thread. Otherwise it returns err_text(err). */
-const char *env_error_text(int err);
+const char *env_error_text(enum err err);
 
 /* Returns the permanent error of an earlier write, ERR_IO or ERR_CORRUPT, or 0 if there is none. */
-int env_failure(struct env *e);
+enum err env_failure(struct env *e);
 /* Begins a write transaction. After a write that ended in ERR_IO or ERR_CORRUPT every call returns
  * that error, because the state on the disk is unknown. */
-int env_write_begin(struct env *e, MDB_txn **out);
+enum err env_write_begin(struct env *e, MDB_txn **out);
 /* Commits `txn` if `err` is 0, and otherwise aborts it. The result ERR_AGAIN means that LMDB has
  * failed to split a page, and that the caller must repeat the whole transaction. */
-int env_write_end(struct env *e, MDB_txn *txn, int err);
+enum err env_write_end(struct env *e, MDB_txn *txn, enum err err);
 /* env_write calls `write` between env_write_begin and env_write_end. It repeats the transaction
  * instead of returning ERR_AGAIN, so `write` may be called more than once. */
-typedef int env_writer(void *context, MDB_txn *txn);
-int env_write(struct env *e, env_writer *write, void *context);
+typedef enum err env_writer(void *context, MDB_txn *txn);
+enum err env_write(struct env *e, env_writer *write, void *context);
 
 /* These functions replace mdb_cursor_put and mdb_cursor_del, and use little memory regardless of
  * the transaction's size. Pass their result to env_error, which may return ERR_AGAIN (see
@@ -244,25 +245,25 @@ int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned
 int env_delete(struct env *e, MDB_cursor *c);
 
 /* Opens a read transaction. Returns ERR_NO_RESOURCES if all readers are in use. */
-int env_read_begin(struct env *e, struct env_reader **out);
+enum err env_read_begin(struct env *e, struct env_reader **out);
 void env_read_end(struct env *e, struct env_reader *r);
 /* Provides the reader's cursor for `table`. The cursor keeps its position until another table is
  * requested or the reader ends. */
-int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_cursor **out);
+enum err env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_cursor **out);
 /* Moves the reader's cursor for `table`, like mdb_cursor_get. */
-int env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data);
+enum err env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data);
 /* Sets *count to the number of records in a table, or to 0 on an error. */
-int env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count);
+enum err env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count);
 
 /* These functions read and write raftd's own named records, each of which has a checksum. *out is
  * valid until the next write or the end of the transaction. A read may return ERR_NOT_FOUND or
  * ERR_CORRUPT. */
-int env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out);
-int env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value);
+enum err env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out);
+enum err env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value);
 /* These functions read and write a named record of `count` u64 values. A missing record reads as
  * zeros. */
-int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count);
-int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count);
+enum err env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count);
+enum err env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count);
 
 /* Returns the bytes of the pages in use as of `txn`, including a write transaction's own changes.
  * Free pages are not counted. */
@@ -284,7 +285,7 @@ uint64_t env_free_run(struct env *e, uint64_t size);
 void env_use_ballast(struct env *e, struct ballast *b);
 /* Flushes the data that MDB_NOMETASYNC has left unsynced. Returns 0 or ERR_IO. Any thread may call
  * it. */
-int env_sync(struct env *e);
+enum err env_sync(struct env *e);
 /* The result of env_trim: no space had to be released, some was released, or the attempt failed. */
 enum env_trimmed {
     ENV_TRIM_NEEDLESS,
@@ -316,14 +317,14 @@ bool env_is_replaced(struct env *e);
 /* Creates an empty shadow environment with the same tables as `e`. Its commits are not synced until
  * env_swap, and its writes never return ERR_AGAIN. Only the writer of `e` may call the functions in
  * this section. The errors are as for env_open. */
-int env_open_shadow(struct env *e, struct env **out);
+enum err env_open_shadow(struct env *e, struct env **out);
 /* Syncs the shadow and replaces the file of `e` with it, by a single rename. Open readers continue
  * to see the old file, new readers see the new file, and a crash leaves one file or the other.
  * Afterwards `shadow` is empty, and the caller must pass it to env_discard_shadow. An error
  * normally leaves `e` unchanged. But if it is unknown whether the rename has reached the disk, all
  * later writes fail with ERR_IO (see env_write_begin).
  * *steps counts the progress of freeing the old file. */
-int env_swap(struct env *e, struct env *shadow, atomic_ullong *steps);
+enum err env_swap(struct env *e, struct env *shadow, atomic_ullong *steps);
 /* Closes the shadow, which may be NULL, and removes its remaining files. */
 void env_discard_shadow(struct env *e, struct env *shadow);
 

@@ -60,7 +60,7 @@ static bool has_corrupt_txn_id(const struct env_file *f)
     return MIN(ids[0], ids[1]) + 1 != info.me_last_txnid;
 }
 
-int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why)
+enum err env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why)
 {
     const bool is_synced = (e->options.flags & (MDB_NOSYNC | MDB_NOMETASYNC)) == 0;
 

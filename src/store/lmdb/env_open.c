@@ -26,13 +26,13 @@
 #define LOCK_HEAD_BYTES 1024u /* more than precedes them */
 #define KIND_SIZE       8u    /* the record "format" has the kind, then the format */
 
-int env_remove(const char *path)
+enum err env_remove(const char *path)
 {
     /* The log keeps its journal in the directory of its environment (log_journal.h). */
     static const char *const files[] = {"/journal", ENV_DATA, ENV_LOCK};
 
     for (unsigned i = 0; i < countof(files); i++) {
-        const int err = file_remove(path_add(path, files[i]).text);
+        const enum err err = file_remove(path_add(path, files[i]).text);
 
         if (err != 0)
             return err;
@@ -98,9 +98,9 @@ static struct map_size map_size_for(const char *path, const struct env_options *
     return (struct map_size){.wanted = MAX(wanted, least), .least = least};
 }
 
-static int why_open(struct why *why, const char *path, const struct env_options *o, int rc)
+static enum err why_open(struct why *why, const char *path, const struct env_options *o, int rc)
 {
-    int err = env_error_of(rc);
+    enum err err = env_error_of(rc);
 
     if (rc == ENOMEM)
         return why_set(why, err,
@@ -238,11 +238,12 @@ static int write_tables(const char *path, const struct env_options *o)
 }
 
 /* Makes the environment under another name and renames it when it is complete and durable. */
-static int make(const char *path, const struct env_options *options, struct why *why)
+static enum err make(const char *path, const struct env_options *options, struct why *why)
 {
     const struct path fresh = path_add(path, ".new");
     struct env_options o = *options;
-    int rc, err = env_remove(fresh.text); /* left by an interrupted start */
+    int rc;
+    enum err err = env_remove(fresh.text); /* left by an interrupted start */
 
     if (err != 0)
         return file_explain(why, err, "remove", fresh.text);
@@ -262,7 +263,7 @@ static int make(const char *path, const struct env_options *options, struct why 
     return file_explain(why, err, "make", path);
 }
 
-static int make_if_missing(struct env *e, const char *data, struct why *why)
+static enum err make_if_missing(struct env *e, const char *data, struct why *why)
 {
     const uint64_t space = dir_free(path_parent(e->path).text);
 
@@ -303,11 +304,11 @@ static void find_mapping(struct guarded_file *g, const void *within)
 }
 
 /* The record of the format is the first that is read, so it also shows where f is mapped. */
-static int check_format(struct env *e, struct env_file *f, MDB_txn *txn, struct why *why)
+static enum err check_format(struct env *e, struct env_file *f, MDB_txn *txn, struct why *why)
 {
     const struct env_options *o = &e->options;
     struct view value = {NULL, 0};
-    int err = env_meta_get(e, txn, "format", &value);
+    enum err err = env_meta_get(e, txn, "format", &value);
 
     if (err == ERR_NOT_FOUND || (err == 0 && !is_of_kind(value, o->kind)))
         return why_set(why, ERR_FORMAT, "%s is not a raftd %s, or it is corrupt", e->path, o->kind);
@@ -323,7 +324,7 @@ static int check_format(struct env *e, struct env_file *f, MDB_txn *txn, struct 
     return 0;
 }
 
-static int read_page_header(struct env *e, struct env_file *f, MDB_txn *txn, struct why *why)
+static enum err read_page_header(struct env *e, struct env_file *f, MDB_txn *txn, struct why *why)
 {
     uint64_t size = 0;
 
@@ -333,12 +334,12 @@ static int read_page_header(struct env *e, struct env_file *f, MDB_txn *txn, str
     return 0;
 }
 
-static int open_tables(struct env *e, struct env_file *f, struct why *why)
+static enum err open_tables(struct env *e, struct env_file *f, struct why *why)
 {
     const struct env_options *o = &e->options;
     MDB_txn *txn = NULL;
     MDB_dbi meta;
-    int err = 0;
+    enum err err = 0;
     int rc = mdb_txn_begin(f->mdb, NULL, MDB_RDONLY, &txn);
 
     if (rc == 0)
@@ -388,7 +389,7 @@ static struct env_file *env_file_new(void)
 }
 
 /* Release `f` even after an error. */
-static int env_file_open(struct env *e, struct env_file *f, struct why *why)
+static enum err env_file_open(struct env *e, struct env_file *f, struct why *why)
 {
     const struct path data = path_add(e->path, ENV_DATA);
     const int rc = mdb_start(e->path, &e->options, &f->mdb);
@@ -405,10 +406,10 @@ static int env_file_open(struct env *e, struct env_file *f, struct why *why)
     return open_tables(e, f, why);
 }
 
-static int open_first_file(struct env *e, struct why *why)
+static enum err open_first_file(struct env *e, struct why *why)
 {
     MDB_stat st;
-    int err = make_if_missing(e, path_add(e->path, ENV_DATA).text, why);
+    enum err err = make_if_missing(e, path_add(e->path, ENV_DATA).text, why);
 
     if (err == 0)
         err = env_file_open(e, e->file, why);
@@ -420,10 +421,10 @@ static int open_first_file(struct env *e, struct why *why)
     return 0;
 }
 
-int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why)
+enum err env_open(const char *path, const struct env_options *options, struct env **out, struct why *why)
 {
     struct env *e = xcalloc(1, sizeof *e + options->readers * sizeof e->readers[0]);
-    int err = 0;
+    enum err err = 0;
 
     CHECK(options->table_count >= 1 && options->table_count <= ENV_TABLES_MAX);
     CHECK(pthread_mutex_init(&e->lock, NULL) == 0);
@@ -459,7 +460,7 @@ void env_close(struct env *e)
     free(e);
 }
 
-int env_put_format(struct env *e, MDB_txn *txn, uint64_t format)
+enum err env_put_format(struct env *e, MDB_txn *txn, uint64_t format)
 {
     CHECK(format >= e->options.oldest);
     if (!env_format_is_changing(e)) {
@@ -469,10 +470,10 @@ int env_put_format(struct env *e, MDB_txn *txn, uint64_t format)
     return env_error(e, put_format(txn, &e->options, format));
 }
 
-int env_get_format(struct env *e, MDB_txn *txn, unsigned *out)
+enum err env_get_format(struct env *e, MDB_txn *txn, unsigned *out)
 {
     struct view value = {NULL, 0};
-    const int err = env_meta_get(e, txn, "format", &value);
+    const enum err err = env_meta_get(e, txn, "format", &value);
     uint64_t format = 0;
 
     if (err != 0)

@@ -48,7 +48,7 @@ struct scan {
 };
 
 /* A page belongs to one tree, to one value or to the free list. */
-static int claim(struct scan *s, uint64_t number)
+static enum err claim(struct scan *s, uint64_t number)
 {
     if (number < META_PAGES || number > s->last_page)
         return ERR_CORRUPT;
@@ -69,7 +69,7 @@ static bool is_skipped(const struct scan *s, struct subtree t)
     return offset < s->check->begin || offset >= s->check->end;
 }
 
-static int add_subtree(struct scan *s, struct subtree t)
+static enum err add_subtree(struct scan *s, struct subtree t)
 {
     if (t.depth == 0 || t.depth > DEPTH_MAX || t.root >= s->file_pages)
         return ERR_CORRUPT;
@@ -78,7 +78,7 @@ static int add_subtree(struct scan *s, struct subtree t)
     return claim(s, t.root);
 }
 
-static int add_tree(struct scan *s, const struct tree *t, enum content content)
+static enum err add_tree(struct scan *s, const struct tree *t, enum content content)
 {
     if ((t->flags & (MDB_DUPSORT | MDB_DUPFIXED)) != 0) /* LMDB would expect other page types */
         return ERR_CORRUPT;
@@ -91,9 +91,9 @@ static int add_tree(struct scan *s, const struct tree *t, enum content content)
 }
 
 /* A value of the free list is a count followed by that many page numbers. */
-static int claim_free_pages(struct scan *s, const uint8_t *value, size_t size)
+static enum err claim_free_pages(struct scan *s, const uint8_t *value, size_t size)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (size < sizeof(uint64_t) || number_at(value) >= size / sizeof(uint64_t))
         return ERR_CORRUPT;
@@ -102,11 +102,11 @@ static int claim_free_pages(struct scan *s, const uint8_t *value, size_t size)
     return err;
 }
 
-static int check_overflow(struct scan *s, uint64_t first, uint32_t size)
+static enum err check_overflow(struct scan *s, uint64_t first, uint32_t size)
 {
     struct overflow_header h;
     uint8_t *value = NULL;
-    int err = first < s->file_pages ? file_read(s->fd, first * s->page_size, &h, sizeof h) : ERR_CORRUPT;
+    enum err err = first < s->file_pages ? file_read(s->fd, first * s->page_size, &h, sizeof h) : ERR_CORRUPT;
 
     if (err != 0)
         return err;
@@ -126,7 +126,7 @@ static int check_overflow(struct scan *s, uint64_t first, uint32_t size)
     return err;
 }
 
-static int check_row(struct scan *s, const struct page *p, size_t offset)
+static enum err check_row(struct scan *s, const struct page *p, size_t offset)
 {
     const struct node_header n = node_at(p, offset);
     const uint8_t *value = (const uint8_t *)p + offset + sizeof n + n.key_size;
@@ -143,7 +143,7 @@ static int check_row(struct scan *s, const struct page *p, size_t offset)
 }
 
 /* LMDB ignores the key of a branch's first node. */
-static int add_child(struct scan *s, const struct page *p, size_t i)
+static enum err add_child(struct scan *s, const struct page *p, size_t i)
 {
     const uint64_t page_at = s->current.root * s->page_size;
     struct subtree child = s->current;
@@ -158,11 +158,11 @@ static int add_child(struct scan *s, const struct page *p, size_t i)
 }
 
 /* Whether LMDB sorts `key` before the key of the branch node at that file offset. */
-static int is_before_separator(const struct scan *s, struct view key, uint64_t node, bool *out)
+static enum err is_before_separator(const struct scan *s, struct view key, uint64_t node, bool *out)
 {
     uint8_t separator[ENV_KEY_MAX];
     struct node_header n;
-    int err = file_read(s->fd, node, &n, sizeof n);
+    enum err err = file_read(s->fd, node, &n, sizeof n);
 
     if (err == 0 && n.key_size > sizeof separator)
         return ERR_CORRUPT;
@@ -181,12 +181,12 @@ static int is_before_separator(const struct scan *s, struct view key, uint64_t n
 }
 
 /* Each separator, at any level, lies between two adjacent leaves, and is compared with both. */
-static int check_bounds(const struct scan *s, const struct page *leaf)
+static enum err check_bounds(const struct scan *s, const struct page *leaf)
 {
     const struct view first = node_key(leaf, leaf->offsets[0]);
     const struct view last = node_key(leaf, leaf->offsets[node_count(leaf) - 1]);
     bool is_before_lower = false, is_before_upper = true;
-    int err = 0;
+    enum err err = 0;
 
     if (s->current.lower != 0)
         err = is_before_separator(s, first, s->current.lower, &is_before_lower);
@@ -198,10 +198,10 @@ static int check_bounds(const struct scan *s, const struct page *leaf)
 }
 
 /* Reads the root of the current subtree into p, and queues its children. */
-static int check_page(struct scan *s, struct page *p)
+static enum err check_page(struct scan *s, struct page *p)
 {
     const unsigned type = s->current.depth > 1 ? PAGE_BRANCH : PAGE_LEAF;
-    int err = file_read(s->fd, s->current.root * s->page_size, p, s->page_size);
+    enum err err = file_read(s->fd, s->current.root * s->page_size, p, s->page_size);
 
     if (err != 0)
         return err;
@@ -217,12 +217,12 @@ static int check_page(struct scan *s, struct page *p)
 /* The reader protects all pages of its transaction except the meta page, which the second commit
  * after it overwrites. That cannot have begun if a renewal yields the same transaction. The renewal
  * takes its ID from the lock file, so a corrupt ID in a meta page is not mistaken for a commit. */
-static int check_meta_page(struct scan *s, struct env_reader *r)
+static enum err check_meta_page(struct scan *s, struct env_reader *r)
 {
     const uint64_t id = mdb_txn_id(r->txn);
     struct meta meta;
     MDB_envinfo info;
-    int err = 0;
+    enum err err = 0;
 
     mdb_env_info(r->file->mdb, &info);
     s->current.root = id % META_PAGES;
@@ -252,11 +252,11 @@ static int compare_roots(const void *a, const void *b)
 }
 
 /* Checks the pending pages in file order, so that the kernel reads ahead. */
-static int check_level(struct scan *s)
+static enum err check_level(struct scan *s)
 {
     struct bytes level = s->pending;
     struct page *page = xmalloc(s->page_size);
-    int err = 0;
+    enum err err = 0;
 
     bytes_init(&s->pending, BYTES_NO_LIMIT);
     qsort(level.data, level.size / sizeof s->current, sizeof s->current, compare_roots);
@@ -271,11 +271,11 @@ static int check_level(struct scan *s)
     return err;
 }
 
-static int check_transaction(struct scan *s, struct env_reader *r)
+static enum err check_transaction(struct scan *s, struct env_reader *r)
 {
     MDB_stat file;
     struct stat st;
-    int err = 0;
+    enum err err = 0;
 
     mdb_env_stat(r->file->mdb, &file); /* env.page_size may already be that of the next file */
     s->page_size = file.ms_psize;
@@ -295,11 +295,11 @@ static int check_transaction(struct scan *s, struct env_reader *r)
     return err;
 }
 
-int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page)
+enum err env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page)
 {
     struct scan s = {.env = e, .check = check};
     struct env_reader *r = NULL;
-    int err = 0;
+    enum err err = 0;
 
     if (library_page_header() != LMDB_0_9_PAGE_HEADER)
         return 0;
@@ -312,10 +312,10 @@ int env_check_page_range(struct env *e, const struct env_page_check *check, uint
     return err;
 }
 
-int env_check_pages(struct env *e, struct why *why)
+enum err env_check_pages(struct env *e, struct why *why)
 {
     uint64_t page = 0;
-    const int err = env_check_page_range(e, &(struct env_page_check){.end = UINT64_MAX}, &page);
+    const enum err err = env_check_page_range(e, &(struct env_page_check){.end = UINT64_MAX}, &page);
 
     if (err == ERR_CORRUPT)
         return why_set(why, err, "%s is corrupt: page %" PRIu64 " is invalid or refers to an invalid page", e->path,

@@ -2,6 +2,7 @@
 #ifndef STORE_LMDB_ENV_PRIVATE_H
 #define STORE_LMDB_ENV_PRIVATE_H
 
+#include "base/err.h"
 #include "store/lmdb/env.h"
 
 #define FREE_DBI  0u /* LMDB's list of free pages, readable through mdb_stat */
@@ -17,10 +18,10 @@
 #define ENV_PAGE_HEADER "page.header"
 
 /* env.c */
-int env_error_of(int rc); /* converts an LMDB or errno code to an enum err */
+enum err env_error_of(int rc); /* converts an LMDB or errno code to an enum err */
 /* Returns `err`, the result of a write. If that is ERR_IO or ERR_CORRUPT, it is also stored in
  * e->failed, so that all later writes fail. */
-int env_write_failed(struct env *e, int err);
+enum err env_write_failed(struct env *e, enum err err);
 /* Returns whether the writer's open transaction changes the format. */
 bool env_format_is_changing(struct env *e);
 /* Returns the environment's current file, which stays open until env_file_release. */
@@ -30,14 +31,14 @@ void env_file_release(struct env_file *f);
 void env_reader_clear(struct env_reader *r);
 /* Renews an open reader, so that it sees the latest commit of its file. The reader must have no
  * cursor. After an error, the caller may only end the reader with env_read_end. */
-int env_reader_renew(struct env *e, struct env_reader *r);
+enum err env_reader_renew(struct env *e, struct env_reader *r);
 /* Writes a record like env_meta_put, but needs no open environment, and returns LMDB's code. */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
 
 /* env_check.c */
 /* Checks the record names in the unnamed database, and LMDB's meta pages. Call it once the format
  * is known and the tables are open in `txn`. Returns 0 or ERR_CORRUPT. */
-int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why);
+enum err env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why);
 
 /* env_open.c */
 /* Registers `f` as the file of `e` with guard.h, which reports crashes on corrupt files. Also reads
@@ -50,7 +51,7 @@ void env_adopt(struct env *e, struct env_file *f);
 void env_probe_holes(struct env *e);
 /* Extends the file before LMDB needs the space. Returns 0 or ERR_IO. Only the writer may call it,
  * between transactions. */
-int env_stay_ahead(struct env *e);
+enum err env_stay_ahead(struct env *e);
 
 /* env_spill.c */
 /* Spills dirty pages if they take too much memory: writes them to the file before the commit, and

@@ -166,11 +166,11 @@ static void inspect_tree(struct env_salvage *s, unsigned tree)
         s->incomplete |= TREE_BIT(tree);
 }
 
-static int read_trees(struct env_salvage *s)
+static enum err read_trees(struct env_salvage *s)
 {
     const uint64_t id = mdb_txn_id(s->reader->txn);
     struct meta meta;
-    int err = file_read(s->fd, id % META_PAGES * s->page_size + sizeof(struct page), &meta, sizeof meta);
+    enum err err = file_read(s->fd, id % META_PAGES * s->page_size + sizeof(struct page), &meta, sizeof meta);
 
     if (err == 0 && meta.txn_id != id) /* a corrupt ID does not tell its page */
         err = file_read(s->fd, (id + 1) % META_PAGES * s->page_size + sizeof(struct page), &meta, sizeof meta);
@@ -189,10 +189,10 @@ static int read_trees(struct env_salvage *s)
     return 0;
 }
 
-static int inspect_file(struct env_salvage *s)
+static enum err inspect_file(struct env_salvage *s)
 {
     struct stat st;
-    int err = 0;
+    enum err err = 0;
 
     if (s->page_size < sizeof(struct page) || s->page_size > UINT16_MAX)
         return ERR_CORRUPT;
@@ -210,10 +210,10 @@ static int inspect_file(struct env_salvage *s)
     return 0;
 }
 
-int env_salvage_open(struct env *e, struct env_reader *r, struct env_salvage **out)
+enum err env_salvage_open(struct env *e, struct env_reader *r, struct env_salvage **out)
 {
     struct env_salvage *s = xmalloc(sizeof *s);
-    int err = 0;
+    enum err err = 0;
 
     *s = (struct env_salvage){.env = e, .reader = r, .fd = r->file->sync_fd, .page_size = e->page_size};
     while (s->tables < e->options.table_count && e->options.tables[s->tables].since <= e->format)
@@ -277,11 +277,11 @@ static bool is_wanted(const struct visiting *v, uint64_t number)
     return (possible_owners(v->salvage, number) & (own | v->visit->lookalikes)) == own;
 }
 
-static int visit_leaf(struct visiting *v, const struct page *p)
+static enum err visit_leaf(struct visiting *v, const struct page *p)
 {
     const struct env_salvage *s = v->salvage;
     struct env_row row = {.may_be_foreign = possible_owners(s, p->number) != TREE_BIT(v->visit->table)};
-    int err = 0;
+    enum err err = 0;
 
     for (size_t i = 0; err == 0 && i < node_count(p); i++) {
         if (!has_node(s, p, i))
@@ -315,12 +315,12 @@ static struct bounds bounds_of_child(const struct env_salvage *s, const struct p
     return b;
 }
 
-static int visit_subtree(struct visiting *v, uint64_t number, struct bounds b, unsigned level)
+static enum err visit_subtree(struct visiting *v, uint64_t number, struct bounds b, unsigned level)
 {
     const struct env_salvage *s = v->salvage;
     struct page *p = level < DEPTH_MAX ? read_page(s, number) : NULL;
     const bool is_usable = p != NULL && is_wanted(v, number);
-    int err = 0;
+    enum err err = 0;
 
     if (!is_usable || !is_within(s, p, b)) {
         if (v->visit->on_gap != NULL)
@@ -350,11 +350,11 @@ static uint64_t extent_at(const struct env_salvage *s, uint64_t number)
     return h.pages > 0 && h.pages <= ENV_SALVAGE_VALUE_MAX_BYTES / s->page_size ? h.pages : 1;
 }
 
-static int visit_unlinked(struct visiting *v)
+static enum err visit_unlinked(struct visiting *v)
 {
     const struct env_salvage *s = v->salvage;
     uint64_t number = META_PAGES;
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && number < s->file_pages) {
         const bool is_candidate = !has_bit(v->visited, number) && is_wanted(v, number);
@@ -368,11 +368,11 @@ static int visit_unlinked(struct visiting *v)
     return err;
 }
 
-static int visit_with_cursor(const struct env_salvage *s, const struct env_salvage_visit *visit)
+static enum err visit_with_cursor(const struct env_salvage *s, const struct env_salvage_visit *visit)
 {
     struct env_row row = {};
     uint64_t count = 0;
-    int err = env_count(s->env, s->reader->txn, visit->table, &count);
+    enum err err = env_count(s->env, s->reader->txn, visit->table, &count);
 
     /* The count ends the walk, because a corrupt tree may have cycles. */
     for (uint64_t i = 0; err == 0 && i < count; i++) {
@@ -388,11 +388,11 @@ static int visit_with_cursor(const struct env_salvage *s, const struct env_salva
     return err;
 }
 
-int env_salvage_table(const struct env_salvage *s, const struct env_salvage_visit *visit)
+enum err env_salvage_table(const struct env_salvage *s, const struct env_salvage_visit *visit)
 {
     struct visiting v = {.salvage = s, .visit = visit, .value.limit = BYTES_NO_LIMIT};
     const uint64_t root = s->trees[visit->table].root;
-    int err = 0;
+    enum err err = 0;
 
     if (visit->table >= s->tables)
         return 0;

@@ -7,6 +7,7 @@
 #ifndef STORE_LMDB_ENV_SALVAGE_H
 #define STORE_LMDB_ENV_SALVAGE_H
 
+#include "base/err.h"
 #include "store/lmdb/env.h"
 
 struct env_salvage;
@@ -14,7 +15,7 @@ struct env_salvage;
 /* Works out which table each page of the file belongs to. The read transaction `r` must stay open,
  * and nothing may write to the file. Returns ERR_CORRUPT if LMDB's meta page, or the record that
  * describes a table, cannot be read. */
-int env_salvage_open(struct env *e, struct env_reader *r, struct env_salvage **out);
+enum err env_salvage_open(struct env *e, struct env_reader *r, struct env_salvage **out);
 void env_salvage_close(struct env_salvage *s); /* `s` may be NULL */
 
 /* Selects the pages to read. In an intact file, each page is either in a table's B-tree or in
@@ -45,7 +46,7 @@ struct env_salvage_visit {
      * skipped, except with ENV_PAGES_LINKED. */
     uint32_t lookalikes;
     void *context;
-    int (*on_row)(void *context, const struct env_row *row); /* an error ends the visit */
+    enum err (*on_row)(void *context, const struct env_row *row); /* an error ends the visit */
     /* Called for each key range from..end in which the table's B-tree is corrupt, so that rows may
      * be missing. An empty `from` or `end` means that the range has no bound on that side. This
      * callback may be NULL. */
@@ -53,6 +54,6 @@ struct env_salvage_visit {
 };
 /* Calls visit->on_row for each row of the table. Returns 0, or the error that on_row returned. If
  * the table does not exist in the file's format, it is treated as empty. */
-int env_salvage_table(const struct env_salvage *s, const struct env_salvage_visit *visit);
+enum err env_salvage_table(const struct env_salvage *s, const struct env_salvage_visit *visit);
 
 #endif

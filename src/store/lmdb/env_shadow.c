@@ -16,12 +16,12 @@
 
 #define SMALL_PAGE 4096u
 
-int env_open_shadow(struct env *e, struct env **out)
+enum err env_open_shadow(struct env *e, struct env **out)
 {
     const struct path path = path_add(e->path, ENV_SHADOW);
     struct env_options o = e->options;
     MDB_envinfo info;
-    int err = env_remove(path.text);
+    enum err err = env_remove(path.text);
 
     if (err != 0)
         return err;
@@ -49,7 +49,7 @@ void env_discard_shadow(struct env *e, struct env *shadow)
 
 /* The rename of the data file is the moment of the swap. LMDB's lock file follows; if a crash comes
  * between the two, the next start, which is alone, makes a new one. */
-static int move_files(const struct env *e, const struct env *shadow)
+static enum err move_files(const struct env *e, const struct env *shadow)
 {
     static const char *const files[] = {ENV_DATA, ENV_LOCK};
 
@@ -61,10 +61,10 @@ static int move_files(const struct env *e, const struct env *shadow)
     return dir_sync(e->path);
 }
 
-int env_swap(struct env *e, struct env *shadow, atomic_ullong *steps)
+enum err env_swap(struct env *e, struct env *shadow, atomic_ullong *steps)
 {
     struct env_file *old = e->file;
-    int err = env_sync(shadow);
+    enum err err = env_sync(shadow);
 
     CHECK(shadow->open == 0);
     if (err == 0)

@@ -87,7 +87,7 @@ uint64_t env_disk_size(struct env *e)
  * wait for the file system's journal, and so for other files, which takes several times as long as
  * overwriting blocks. Blocks that are only reserved would need the journal, too. If the disk has no
  * space for that, it may still have enough for LMDB. */
-int env_stay_ahead(struct env *e)
+enum err env_stay_ahead(struct env *e)
 {
     static const uint8_t zeros[ENV_AHEAD_MIN];
     MDB_envinfo info;
@@ -104,7 +104,7 @@ int env_stay_ahead(struct env *e)
     if (end > info.me_mapsize)
         return 0;
     while (e->ready < end) {
-        const int err = file_write(e->file->fd, e->ready, zeros, sizeof zeros);
+        const enum err err = file_write(e->file->fd, e->ready, zeros, sizeof zeros);
 
         if (err == ERR_IO)
             return err;
@@ -204,7 +204,7 @@ static void trim(struct env *e, struct env_reader *r, uint64_t bytes)
     size_t at = from == e->trim_next ? e->trim_at : FIRST_PAGE_AT;
     uint64_t done = 0;
     MDB_val key = {.mv_size = sizeof from, .mv_data = &from}, pages;
-    int err = env_step(e, r, ENV_FREE_PAGES, MDB_SET_RANGE, &key, &pages);
+    enum err err = env_step(e, r, ENV_FREE_PAGES, MDB_SET_RANGE, &key, &pages);
 
     if (err != 0 || number_at(&key, 0) != from) {
         /* Transaction `from` has no record, so the next older one is the first. */

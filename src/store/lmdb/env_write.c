@@ -9,9 +9,9 @@
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
 
-int env_write_begin(struct env *e, MDB_txn **out)
+enum err env_write_begin(struct env *e, MDB_txn **out)
 {
-    int err = env_failure(e);
+    enum err err = env_failure(e);
 
     if (err == 0)
         err = env_stay_ahead(e);
@@ -34,9 +34,9 @@ static bool is_unusable(struct env *e)
     return rc == MDB_PANIC;
 }
 
-static int commit(struct env *e, MDB_txn *txn)
+static enum err commit(struct env *e, MDB_txn *txn)
 {
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(e); /* a commit reads the list of free pages and may change others */
     err = env_error(e, env_split_commit(e, txn));
@@ -46,7 +46,7 @@ static int commit(struct env *e, MDB_txn *txn)
     return err;
 }
 
-int env_write_end(struct env *e, MDB_txn *txn, int err)
+enum err env_write_end(struct env *e, MDB_txn *txn, enum err err)
 {
     env_spill_end(txn);
     if (err == 0)
@@ -63,9 +63,9 @@ int env_write_end(struct env *e, MDB_txn *txn, int err)
     return env_write_failed(e, err);
 }
 
-int env_write(struct env *e, env_writer *write, void *context)
+enum err env_write(struct env *e, env_writer *write, void *context)
 {
-    int err = ERR_AGAIN;
+    enum err err = ERR_AGAIN;
 
     while (err == ERR_AGAIN) {
         MDB_txn *txn = NULL;

@@ -45,7 +45,7 @@ static bool has_written(const struct line *line, const char *path)
     return memcmp(start + line->page_header, mark, sizeof mark) == 0;
 }
 
-int library_check_file(const char *path, struct why *why)
+enum err library_check_file(const char *path, struct why *why)
 {
     for (const struct line *line = lines; line < lines + countof(lines); line++) {
         if (line != own_line() && has_written(line, path))
@@ -202,7 +202,7 @@ static const struct step {
     {check_free_list, "its list of free pages has an unknown format"},
 };
 
-int library_check(struct why *why)
+enum err library_check(struct why *why)
 {
     struct probe p = {.fd = memfd_create("lmdb-probe", MFD_CLOEXEC)};
     const char *fault = NULL;

@@ -19,10 +19,10 @@ uint64_t library_page_header(void);
 /* Tests the undocumented behaviour of LMDB that raftd relies on, with a temporary database in
  * memory. Returns ERR_INTERNAL if the library cannot be used. If the system denies the resources
  * for that database, the test is skipped, and the result is 0. */
-int library_check(struct why *why);
+enum err library_check(struct why *why);
 
 /* Examines a database that LMDB refuses to open. Returns ERR_FORMAT if the file is from LMDB 0.9
  * and the library is 1.0, or the other way round. */
-int library_check_file(const char *path, struct why *why);
+enum err library_check_file(const char *path, struct why *why);
 
 #endif

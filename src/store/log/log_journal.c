@@ -87,22 +87,22 @@ static bool leave_direct(int fd)
     return fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
 }
 
-int log_journal_make(const char *directory, struct why *why)
+enum err log_journal_make(const char *directory, struct why *why)
 {
     static uint8_t zeros[FILE_SIZE]; /* not const, which would take space in the program's file */
     const struct path path = path_add(directory, FILE_NAME);
-    int err = file_save(path.text, zeros, sizeof zeros);
+    enum err err = file_save(path.text, zeros, sizeof zeros);
 
     if (err == 0)
         err = dir_sync(directory);
     return file_explain(why, err, "make", path.text);
 }
 
-int log_journal_flush(const char *directory, struct why *why)
+enum err log_journal_flush(const char *directory, struct why *why)
 {
     const struct path path = path_add(directory, FILE_NAME);
     const int fd = open(path.text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    int err = 0;
+    enum err err = 0;
 
     if (fd < 0)
         return errno == ENOENT ? 0 : file_failed(why, "read", path.text);
@@ -114,7 +114,7 @@ int log_journal_flush(const char *directory, struct why *why)
 }
 
 /* Uses O_DIRECT if the file system can: a write is then one request to the disk and one flush. */
-int log_journal_open(struct log_journal *j, const char *directory, struct why *why)
+enum err log_journal_open(struct log_journal *j, const char *directory, struct why *why)
 {
     const struct path path = path_add(directory, FILE_NAME);
 
@@ -193,12 +193,12 @@ static enum found find_record(struct replay *r, uint64_t generation, uint32_t at
 }
 
 /* The record's checksum is right: if it does not decode, raftd wrote nonsense. */
-static int hand_over_record(const struct replay *r, const struct header *h)
+static enum err hand_over_record(const struct replay *r, const struct header *h)
 {
     struct view in = view_of(r->record + HEADER_SIZE, h->size);
     struct entry **entries = NULL;
     struct log_write w = {.hard = h->hard, .first = h->first, .last = h->first + h->count - 1};
-    int err = 0;
+    enum err err = 0;
 
     if (h->count > h->size / ENTRY_HEADER_SIZE || h->first == 0 || h->first > ENTRY_POSITION_LIMIT)
         return ERR_CORRUPT;
@@ -234,13 +234,13 @@ static bool is_next_record(const struct log_journal *j, const struct header *h)
 }
 
 /* Replays a generation, and moves the journal's end past each record. */
-static int replay_half(struct replay *r, uint64_t generation, struct why *why)
+static enum err replay_half(struct replay *r, uint64_t generation, struct why *why)
 {
     struct log_journal *j = r->j;
     uint32_t at = 0;
     unsigned number = 0;
     enum found found = FOUND_NONE;
-    int err = 0;
+    enum err err = 0;
 
     for (; err == 0 && at < JOURNAL_HALF_SIZE; number++) {
         found = find_record(r, generation, at);
@@ -260,16 +260,17 @@ static int replay_half(struct replay *r, uint64_t generation, struct why *why)
     if (err == 0 && (found == FOUND_CORRUPTION || newer_record_follows(r, generation, at)))
         err = ERR_CORRUPT;
     if (err != 0)
-        why_set(why, err, "%s is corrupt: record %u of generation %llu: %s", r->path.text, number,
-                (unsigned long long)generation, err_text(err));
+        why_printf(why, "%s is corrupt: record %u of generation %llu: %s", r->path.text, number,
+                   (unsigned long long)generation, err_text(err));
     return err;
 }
 
-int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
-                       void *context, struct why *why)
+enum err log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id,
+                            log_journal_take *take, void *context, struct why *why)
 {
     struct replay *r = xmalloc(sizeof *r);
-    int size, err;
+    int size;
+    enum err err;
 
     *j = (struct log_journal){.salt = id.salt, .generation = id.checkpointed + 1};
     r->j = j;
@@ -363,11 +364,11 @@ static uint32_t build_record(struct log_journal *j, const struct log_write *w, s
     return size;
 }
 
-int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base)
+enum err log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base)
 {
     const uint64_t offset = half_offset(j->generation) + j->end;
     uint32_t size = 0;
-    int err;
+    enum err err;
 
     CHECK(!w->reset);
     if (j->failed)

@@ -39,6 +39,7 @@
 #ifndef STORE_LOG_LOG_JOURNAL_H
 #define STORE_LOG_LOG_JOURNAL_H
 
+#include "base/err.h"
 #include "store/log/log_applied.h"
 #include "store/log/log_store.h"
 
@@ -62,12 +63,12 @@ struct log_journal {
 
 /* Creates the journal file in `directory`, next to the log's LMDB files, preallocated and durable,
  * and replaces any existing file. Returns 0, ERR_NO_SPACE, ERR_IO or ERR_PERMISSION. */
-int log_journal_make(const char *directory, struct why *why);
+enum err log_journal_make(const char *directory, struct why *why);
 /* Flushes the journal file. Call it before a replay, because the previous process may have been
  * killed between a write and its flush. Without this call, the member could replay and acknowledge
  * entries that are not durable. A missing file is not an error here, because the replay reports
  * it. */
-int log_journal_flush(const char *directory, struct why *why);
+enum err log_journal_flush(const char *directory, struct why *why);
 /* The information about the journal that is stored in the log's LMDB tables. */
 struct log_journal_id {
     uint64_t checkpointed; /* the tables contain all writes up to this generation */
@@ -83,11 +84,11 @@ struct log_journal_id {
  * The entries are valid only during the call, unless `take` adds references to them.
  * log_journal_replay returns the first error of `take`, or ERR_CORRUPT if the file is missing or
  * corrupt. */
-typedef int log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
-int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
-                       void *context, struct why *why);
+typedef enum err log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
+enum err log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id,
+                            log_journal_take *take, void *context, struct why *why);
 /* Opens the journal for appending, after a successful replay. */
-int log_journal_open(struct log_journal *j, const char *directory, struct why *why);
+enum err log_journal_open(struct log_journal *j, const char *directory, struct why *why);
 void log_journal_close(struct log_journal *j); /* does nothing if the journal is not open */
 
 /* Returns whether the current generation has space for a record with `bytes` bytes of entries. */
@@ -102,6 +103,6 @@ void log_journal_next(struct log_journal *j);
  * log's first entry after that write. The current generation must have space for the record, and
  * w->reset must be false. After ERR_NO_SPACE, the caller may retry this write or try another (see
  * log_journal.unsure). ERR_IO is permanent, because the state on the disk is unknown. */
-int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base);
+enum err log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base);
 
 #endif

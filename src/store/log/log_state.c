@@ -84,7 +84,7 @@ static bool fits(const struct log_state *s, const struct log_write *w, struct ra
     return w->first > base.index && w->first <= s->last + 1;
 }
 
-int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why)
+enum err log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why)
 {
     if (!fits(s, w, base))
         return why_set(why, ERR_CORRUPT,

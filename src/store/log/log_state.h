@@ -4,6 +4,7 @@
 #ifndef STORE_LOG_LOG_STATE_H
 #define STORE_LOG_LOG_STATE_H
 
+#include "base/err.h"
 #include "store/log/log_store.h"
 
 void log_state_clear(struct log_state *s); /* frees the arrays */
@@ -16,6 +17,6 @@ void log_state_keep(struct log_state *s, struct raft_pos base, raft_index last);
 void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base);
 /* Checks that a write read from the journal fits the log *s, so that log_state_write can apply it.
  * Returns 0 or ERR_CORRUPT. */
-int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why);
+enum err log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why);
 
 #endif

@@ -121,12 +121,12 @@ static void add_journaled(struct log_store *s, uint64_t number, const struct log
 }
 
 /* Writes a generation to LMDB. With table_lock. */
-static int checkpoint_generation(struct log_store *s, struct generation *g)
+static enum err checkpoint_generation(struct log_store *s, struct generation *g)
 {
     const raft_index first = g->count > 0 ? g->first : 1;
     const struct log_write w = {.hard = g->hard, .first = first, .last = first + g->count - 1, .entries = g->entries};
     struct generation taken = *g;
-    int err = log_table_write(&s->table, &w, g->base, g->number);
+    enum err err = log_table_write(&s->table, &w, g->base, g->number);
 
     if (err != 0)
         return err;
@@ -145,16 +145,16 @@ bool log_store_wants_checkpoint(struct log_store *s)
     return atomic_load(&s->closed) != NULL;
 }
 
-static int checkpoint_closed(struct log_store *s)
+static enum err checkpoint_closed(struct log_store *s)
 {
     struct generation *g = atomic_load(&s->closed);
 
     return g == NULL ? 0 : checkpoint_generation(s, g);
 }
 
-static int with_table_lock(struct log_store *s, int (*step)(struct log_store *))
+static enum err with_table_lock(struct log_store *s, enum err (*step)(struct log_store *))
 {
-    int err;
+    enum err err;
 
     pthread_mutex_lock(&s->table_lock);
     err = step(s);
@@ -162,9 +162,9 @@ static int with_table_lock(struct log_store *s, int (*step)(struct log_store *))
     return err;
 }
 
-int log_store_checkpoint(struct log_store *s)
+enum err log_store_checkpoint(struct log_store *s)
 {
-    int err = 0;
+    enum err err = 0;
 
     pthread_mutex_lock(&s->table_lock);
     if (log_store_wants_checkpoint(s))
@@ -177,11 +177,11 @@ int log_store_checkpoint(struct log_store *s)
 
 /* Writes everything to LMDB. A record whose append failed, but which may be on the disk, becomes
  * void. For the writer, with table_lock. */
-static int checkpoint_all(struct log_store *s)
+static enum err checkpoint_all(struct log_store *s)
 {
     uint64_t number = s->journal.generation;
     struct generation *g = generation_of(s, number);
-    int err = checkpoint_closed(s);
+    enum err err = checkpoint_closed(s);
 
     if (err == 0 && g->number == 0 && s->journal.unsure)
         add_journaled(s, number, &(struct log_write){.hard = s->state.hard, .first = 1, .last = 0}, s->state.base);
@@ -195,10 +195,10 @@ static int checkpoint_all(struct log_store *s)
 
 /* ---- opening ---- */
 
-static int replay(void *context, uint64_t number, const struct log_write *w, struct raft_pos base)
+static enum err replay(void *context, uint64_t number, const struct log_write *w, struct raft_pos base)
 {
     struct log_store *s = context;
-    int err = log_state_check(&s->state, w, base, NULL);
+    enum err err = log_state_check(&s->state, w, base, NULL);
 
     if (err == 0)
         add_journaled(s, number, w, base);
@@ -207,11 +207,12 @@ static int replay(void *context, uint64_t number, const struct log_write *w, str
 
 enum log_access { LOG_READ_ONLY, LOG_READ_WRITE };
 
-static int open_log(const char *path, uint64_t max_size, enum log_access mode, struct log_store **out, struct why *why)
+static enum err open_log(const char *path, uint64_t max_size, enum log_access mode, struct log_store **out,
+                         struct why *why)
 {
     struct log_store *s = xcalloc(1, sizeof *s);
     struct why what = {};
-    int err;
+    enum err err;
 
     pthread_mutex_init(&s->table_lock, NULL);
     pthread_mutex_init(&s->memory_lock, NULL);
@@ -238,12 +239,12 @@ static int open_log(const char *path, uint64_t max_size, enum log_access mode, s
     return 0;
 }
 
-int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
+enum err log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
 {
     return open_log(path, max_size, LOG_READ_WRITE, out, why);
 }
 
-int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
+enum err log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
 {
     return open_log(path, max_size, LOG_READ_ONLY, out, why);
 }
@@ -274,7 +275,7 @@ void log_store_limit_disk(struct log_store *s, uint64_t bytes)
     s->table.disk_max = bytes;
 }
 
-int log_store_state(struct log_store *s, struct log_state *out)
+enum err log_store_state(struct log_store *s, struct log_state *out)
 {
     *out = s->state;
     return 0;
@@ -336,10 +337,10 @@ raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
 }
 
 /* Writes to LMDB only. The journal is checkpointed, or the write makes it void. With table_lock. */
-static int write_table(struct log_store *s, const struct log_write *w, struct raft_pos base)
+static enum err write_table(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
     const uint64_t checkpointed = w->reset ? s->journal.generation : s->journal.generation - 1;
-    int err = log_table_write(&s->table, w, base, checkpointed);
+    enum err err = log_table_write(&s->table, w, base, checkpointed);
 
     if (err != 0)
         return err;
@@ -357,10 +358,10 @@ static int write_table(struct log_store *s, const struct log_write *w, struct ra
 /* Bypasses the journal, for writes that are too large for it or make it void. If the disk is full,
  * old entries are deleted in a transaction of their own before the write is tried again: in one
  * transaction the new entries could not use their pages. */
-static int write_through(struct log_store *s, const struct log_write *w, struct raft_pos base)
+static enum err write_through(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
     const struct log_write deletion = {.hard = s->state.hard, .first = 1, .last = 0};
-    int err = 0;
+    enum err err = 0;
 
     if (s->journal.failed)
         return ERR_IO;
@@ -388,9 +389,9 @@ static void switch_journal_half(struct log_store *s)
 }
 
 /* Makes sure that the journal has space, by a checkpoint if necessary. */
-static int make_journal_space(struct log_store *s, uint64_t bytes)
+static enum err make_journal_space(struct log_store *s, uint64_t bytes)
 {
-    int err;
+    enum err err;
 
     if (s->deletions_pending) { /* the checkpointer may have made them since */
         pthread_mutex_lock(&s->memory_lock);
@@ -414,9 +415,9 @@ static int make_journal_space(struct log_store *s, uint64_t bytes)
 }
 
 /* The journal has its blocks, but a file system that copies on write needs others. */
-static int append_to_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
+static enum err append_to_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
-    int err = 0;
+    enum err err = 0;
 
     pthread_mutex_lock(&s->memory_lock);
     s->journal.applied = s->applied;
@@ -429,14 +430,14 @@ static int append_to_journal(struct log_store *s, const struct log_write *w, str
 
 /* If there is no space for a later record, the earlier ones stay: they are the beginning of the
  * write that will be tried again. */
-static int write_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
+static enum err write_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
     struct log_write part = *w;
 
     for (;;) {
         uint64_t bytes = 0;
         unsigned count = 0; /* of the entries that fit into one record; each fits by itself */
-        int err;
+        enum err err;
 
         while (part.first + count <= w->last && bytes + part.entries[count]->size <= JOURNAL_RECORD_MAX)
             bytes += part.entries[count++]->size;
@@ -480,10 +481,10 @@ static bool suits_journal(const struct log_store *s, const struct log_write *w, 
 }
 
 /* Older versions must refuse the log by its format before it has an entry that they cannot read. */
-static int raise_format_for(struct log_store *s, const struct log_write *w)
+static enum err raise_format_for(struct log_store *s, const struct log_write *w)
 {
     unsigned format = s->table.format;
-    int err = 0;
+    enum err err = 0;
 
     if (log_write_has_entries(w))
         format = MAX(format, w->format);
@@ -504,11 +505,11 @@ static bool has_no_effect(const struct log_state *s, const struct log_write *w, 
     return w->hard.term == s->hard.term && w->hard.vote == s->hard.vote && base.index == s->base.index;
 }
 
-int log_store_write(struct log_store *s, const struct log_write *w)
+enum err log_store_write(struct log_store *s, const struct log_write *w)
 {
     const struct log_state *state = &s->state;
     const struct raft_pos base = next_base(s, w);
-    int err = raise_format_for(s, w);
+    enum err err = raise_format_for(s, w);
 
     if (err != 0)
         return err;
@@ -562,8 +563,8 @@ static struct entry *entry_in_memory(const struct log_store *s, raft_index index
     return g->entries[index - g->first];
 }
 
-int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
-                   struct entry **out, unsigned *count)
+enum err log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+                        struct entry **out, unsigned *count)
 {
     uint64_t bytes = 0;
     unsigned n = 0;

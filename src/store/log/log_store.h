@@ -36,10 +36,10 @@ struct log_store;
  * costs address space but no disk space. Returns ERR_FORMAT for a newer format, with both format
  * numbers in *why, and ERR_NO_RESOURCES for a lack of address space (see ulimit -v). The other
  * errors are ERR_CORRUPT, ERR_IO, ERR_NO_SPACE and ERR_PERMISSION. */
-int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
+enum err log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 /* Opens the log even if it has an invalid page, so that its entries can be rescued. Do not write to
  * a log that was opened this way. */
-int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
+enum err log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 void log_store_close(struct log_store *s); /* `s` may be NULL */
 /* Sets the ballast, a file of reserved disk space that writes use when the disk is full
  * (disk/ballast.h). `b` must outlive `s`. Call this function before other threads use `s`. */
@@ -61,7 +61,7 @@ struct log_state {
 };
 /* Fills *out with the log's state. The arrays belong to `s`, and are valid until the next write or
  * log_store_close. */
-int log_store_state(struct log_store *s, struct log_state *out);
+enum err log_store_state(struct log_store *s, struct log_state *out);
 
 static inline raft_term log_term(const struct log_state *log, raft_index index)
 {
@@ -114,7 +114,7 @@ static inline bool log_write_has_entries(const struct log_write *w)
 {
     return w->first <= w->last;
 }
-int log_store_write(struct log_store *s, const struct log_write *w);
+enum err log_store_write(struct log_store *s, const struct log_write *w);
 
 /* Reports the progress of deleting the entries before `keep_from`, which may take several writes.
  * Returns the index of the log's first entry while there is more to delete, and `keep_from` once
@@ -128,21 +128,21 @@ bool log_store_wants_checkpoint(struct log_store *s);
 /* Moves the half of the journal that awaits a checkpoint, if there is one, to LMDB in one
  * transaction. With or without a checkpoint, it releases LMDB's free pages if the disk needs the
  * space. Retry after ERR_NO_SPACE. The other errors are as for log_store_write. */
-int log_store_checkpoint(struct log_store *s);
+enum err log_store_checkpoint(struct log_store *s);
 
 /* Reads the entries first..last, limited by `max_count` and `max_bytes`, but always at least one.
  * The caller receives a reference to each entry. The function may stop early at the boundary
  * between the entries in LMDB and those in memory. Returns ERR_CORRUPT for a wrong checksum, and
  * ERR_NOT_FOUND if `first` was deleted or is beyond the end. */
-int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
-                   struct entry **out, unsigned *count);
+enum err log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+                        struct entry **out, unsigned *count);
 
 /* Reads the configuration entry with that index. */
-static inline int log_read_members(struct log_store *log, raft_index index, struct members *out, struct why *why)
+static inline enum err log_read_members(struct log_store *log, raft_index index, struct members *out, struct why *why)
 {
     struct entry *e = NULL;
     unsigned count = 0;
-    int err = log_store_read(log, index, index, UINT64_MAX, 1, &e, &count);
+    enum err err = log_store_read(log, index, index, UINT64_MAX, 1, &e, &count);
 
     if (err != 0)
         return why_set(why, err, "the log's configuration entry %" PRIu64 " cannot be read: %s", index, err_text(err));
@@ -156,8 +156,8 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
 /* Reads the revision bump among the entries after `applied`; *out is NULL if there is none. The
  * search goes backwards from `last`, and ends at the first entry that is not a no-op, since only
  * no-ops can follow a revision bump. */
-static inline int log_read_bump(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
-                                struct why *why)
+static inline enum err log_read_bump(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
+                                     struct why *why)
 {
     bool is_noop = true;
 
@@ -165,7 +165,7 @@ static inline int log_read_bump(struct log_store *log, raft_index applied, raft_
     for (raft_index i = last; is_noop && i > applied; i--) {
         struct entry *e = NULL;
         unsigned count = 0;
-        const int err = log_store_read(log, i, i, UINT64_MAX, 1, &e, &count);
+        const enum err err = log_store_read(log, i, i, UINT64_MAX, 1, &e, &count);
 
         if (err != 0)
             return why_set(why, err,

@@ -46,19 +46,19 @@ raft_term log_term_of(const MDB_val *data)
 }
 
 /* A new log has no such record, which reads as zeros. */
-static int get_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t pair[2], struct why *why)
+static enum err get_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t pair[2], struct why *why)
 {
-    const int err = env_numbers_get(t->env, txn, name, pair, 2);
+    const enum err err = env_numbers_get(t->env, txn, name, pair, 2);
 
     if (err != 0)
         return why_set(why, err, "its record \"%s\" is wrong: %s", name, err_text(err));
     return 0;
 }
 
-static int count_entries(struct log_table *t, MDB_txn *txn, uint64_t *out, struct why *why)
+static enum err count_entries(struct log_table *t, MDB_txn *txn, uint64_t *out, struct why *why)
 {
     uint64_t packed = 0, rows = 0;
-    int err = env_numbers_get(t->env, txn, "packed", &packed, 1);
+    enum err err = env_numbers_get(t->env, txn, "packed", &packed, 1);
 
     if (err != 0)
         return why_set(why, err, "its record \"packed\" is wrong: %s", err_text(err));
@@ -69,11 +69,11 @@ static int count_entries(struct log_table *t, MDB_txn *txn, uint64_t *out, struc
     return 0;
 }
 
-int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why)
+enum err log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why)
 {
     uint64_t hard[2], base[2], journal[2];
     struct view value;
-    int err = get_pair(t, txn, "hard", hard, why);
+    enum err err = get_pair(t, txn, "hard", hard, why);
 
     if (err == 0)
         err = get_pair(t, txn, "base", base, why);
@@ -94,12 +94,12 @@ int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *
 }
 
 /* Adds the records of RUNS, or after them those of CONFIGS, to the state. */
-static int load_table(struct env *e, struct env_reader *r, unsigned table, struct log_state *s)
+static enum err load_table(struct env *e, struct env_reader *r, unsigned table, struct log_state *s)
 {
     for (;;) {
         MDB_val key, data;
         struct raft_pos pos = {};
-        const int err = env_step(e, r, table, MDB_NEXT, &key, &data);
+        const enum err err = env_step(e, r, table, MDB_NEXT, &key, &data);
 
         if (err != 0)
             return err == ERR_NOT_FOUND ? 0 : err;
@@ -119,11 +119,11 @@ static int load_table(struct env *e, struct env_reader *r, unsigned table, struc
 
 /* Checks that the rows begin after the base, and end with the entry that their count implies. A
  * lost row would otherwise look like a shorter log. */
-static int check_ends(struct env *e, struct env_reader *r, const struct log_state *s)
+static enum err check_ends(struct env *e, struct env_reader *r, const struct log_state *s)
 {
     MDB_val key, data;
     uint64_t rows = 0;
-    int err = env_step(e, r, ENTRIES, MDB_LAST, &key, &data);
+    enum err err = env_step(e, r, ENTRIES, MDB_LAST, &key, &data);
 
     if (s->last == s->base.index)
         return err == ERR_NOT_FOUND ? 0 : ERR_CORRUPT;
@@ -139,10 +139,10 @@ static int check_ends(struct env *e, struct env_reader *r, const struct log_stat
     return log_index_of(&key) > s->base.index && log_index_of(&key) <= s->last - (rows - 1) ? 0 : ERR_CORRUPT;
 }
 
-static int load(struct log_table *t, struct log_state *s)
+static enum err load(struct log_table *t, struct log_state *s)
 {
     struct env_reader *r;
-    int err = env_read_begin(t->env, &r);
+    enum err err = env_read_begin(t->env, &r);
 
     if (err != 0)
         return err;
@@ -160,16 +160,16 @@ static int load(struct log_table *t, struct log_state *s)
     return err;
 }
 
-static int put_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t a, uint64_t b)
+static enum err put_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t a, uint64_t b)
 {
     return env_numbers_put(t->env, txn, name, (uint64_t[]){a, b}, 2);
 }
 
 /* Makes the journal and notes its salt. After that the log cannot be opened without it. */
-static int make_journal(struct log_table *t, const char *path, struct why *why)
+static enum err make_journal(struct log_table *t, const char *path, struct why *why)
 {
     MDB_txn *txn;
-    int err = log_journal_make(path, why);
+    enum err err = log_journal_make(path, why);
 
     if (err != 0)
         return err;
@@ -196,10 +196,10 @@ const struct env_options log_env_options = {
                [RUNS] = {"runs", MDB_INTEGERKEY, 0},
                [CONFIGS] = {"configs", MDB_INTEGERKEY, 0}}};
 
-int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why)
+enum err log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why)
 {
     struct env_options options = log_env_options;
-    int err;
+    enum err err;
 
     options.map_size = max_size;
     options.address_part = LOG_ADDRESS_PART;
@@ -221,9 +221,9 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     return 0;
 }
 
-int log_table_prepare_writes(struct log_table *t, const char *path, struct why *why)
+enum err log_table_prepare_writes(struct log_table *t, const char *path, struct why *why)
 {
-    const int err = env_check_pages(t->env, why);
+    const enum err err = env_check_pages(t->env, why);
 
     if (err != 0)
         return err;
@@ -385,19 +385,19 @@ void log_table_return_pages(struct log_table *t)
 }
 
 /* The counterpart of count_entries. */
-static int put_entry_count(struct log_table *t, MDB_txn *txn, uint64_t entries)
+static enum err put_entry_count(struct log_table *t, MDB_txn *txn, uint64_t entries)
 {
     uint64_t rows = 0;
-    const int err = env_count(t->env, txn, ENTRIES, &rows);
+    const enum err err = env_count(t->env, txn, ENTRIES, &rows);
 
     return err == 0 ? env_numbers_put(t->env, txn, "packed", (uint64_t[]){entries - rows}, 1) : err;
 }
 
-static int write_tables(void *context, MDB_txn *txn)
+static enum err write_tables(void *context, MDB_txn *txn)
 {
     struct writing *w = context;
     struct log_table *t = w->table;
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(t->env);
     err = env_error(t->env, change_tables(w, txn));
@@ -423,7 +423,7 @@ static raft_index last_after(const struct log_table *t, const struct log_write *
     return w->reset ? w->base.index : t->use.base + t->use.entries;
 }
 
-int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)
+enum err log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)
 {
     struct writing writing = {.table = t,
                               .write = w,
@@ -431,7 +431,7 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
                               .checkpointed = checkpointed,
                               .row_bytes = t->format >= FORMAT_PACKED ? LOG_ROW_BYTES : 0,
                               .use = {.base = base.index, .entries = last_after(t, w) - base.index}};
-    int err = env_write(t->env, write_tables, &writing);
+    enum err err = env_write(t->env, write_tables, &writing);
 
     /* A row needs adjacent pages. If the file cannot grow, its scattered free pages may still hold
      * the entries one by one. */
@@ -452,16 +452,16 @@ struct raising {
     unsigned format;
 };
 
-static int write_format(void *context, MDB_txn *txn)
+static enum err write_format(void *context, MDB_txn *txn)
 {
     const struct raising *r = context;
 
     return env_put_format(r->env, txn, r->format);
 }
 
-int log_table_raise_format(struct log_table *t, unsigned format)
+enum err log_table_raise_format(struct log_table *t, unsigned format)
 {
-    const int err = env_write(t->env, write_format, &(struct raising){t->env, format});
+    const enum err err = env_write(t->env, write_format, &(struct raising){t->env, format});
 
     if (err == 0)
         t->format = format;
@@ -478,11 +478,12 @@ struct row {
 
 /* Moves to the entry `index`. `op` is MDB_SET_RANGE, or MDB_NEXT if that entry begins the next row.
  * Returns ERR_NOT_FOUND if the entry has been deleted, or is beyond the end. */
-static int find_entry(struct log_table *t, struct env_reader *r, MDB_cursor_op op, raft_index index, struct row *out)
+static enum err find_entry(struct log_table *t, struct env_reader *r, MDB_cursor_op op, raft_index index,
+                           struct row *out)
 {
     MDB_val key = {sizeof index, &index}, data;
     uint64_t base[2];
-    int err = env_step(t->env, r, ENTRIES, op, &key, &data);
+    enum err err = env_step(t->env, r, ENTRIES, op, &key, &data);
 
     if (err != 0)
         return err;
@@ -498,7 +499,7 @@ static int find_entry(struct log_table *t, struct env_reader *r, MDB_cursor_op o
 }
 
 /* Decodes the bytes that must be the entry `index`. */
-static int decode_entry(struct view in, raft_index index, struct entry **out)
+static enum err decode_entry(struct view in, raft_index index, struct entry **out)
 {
     struct entry *e = NULL;
 
@@ -512,14 +513,14 @@ static int decode_entry(struct view in, raft_index index, struct entry **out)
     return 0;
 }
 
-int log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
-                   struct entry **out, unsigned *count)
+enum err log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+                        struct entry **out, unsigned *count)
 {
     struct row row = {};
     struct env_reader *r;
     uint64_t bytes = 0;
     unsigned n = 0;
-    int err = env_read_begin(t->env, &r);
+    enum err err = env_read_begin(t->env, &r);
 
     CHECK(first <= last);
     CHECK(max_count > 0);

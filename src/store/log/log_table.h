@@ -7,6 +7,7 @@
 #ifndef STORE_LOG_LOG_TABLE_H
 #define STORE_LOG_LOG_TABLE_H
 
+#include "base/err.h"
 #include "store/lmdb/env.h"
 #include "store/log/log_journal.h"
 
@@ -44,25 +45,25 @@ struct log_table {
 
 /* Reads the hard state and the base (the position before the first entry) into *s, and reads
  * t->journal and t->use. On failure, *why names the invalid record. */
-int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why);
+enum err log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why);
 /* Opens the tables, and fills *t and *s, which must be zeroed. The caller closes t->env and clears
  * *s, even after an error. The errors are as for log_store_open. */
-int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why);
+enum err log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why);
 /* Checks LMDB's pages for corruption, and creates the journal of a new log. Call it before the
  * first write. */
-int log_table_prepare_writes(struct log_table *t, const char *path, struct why *why);
-int log_table_raise_format(struct log_table *t, unsigned format);
+enum err log_table_prepare_writes(struct log_table *t, const char *path, struct why *why);
+enum err log_table_raise_format(struct log_table *t, unsigned format);
 
 /* Performs one transaction that applies the write *w, deletes all entries up to `base`, and records
  * that the journal is checkpointed up to the generation `checkpointed`. w->keep_from is ignored. If
  * w->reset is set, `base` must be w->base. The errors are as for log_store_write. */
-int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
+enum err log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
 /* Releases all but a few of LMDB's free pages to the file system, if the disk needs the space. Each
  * log_table_write also does this. */
 void log_table_return_pages(struct log_table *t);
 
 /* Reads like log_store_read, but only entries that have been committed to LMDB. */
-int log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
-                   struct entry **out, unsigned *count);
+enum err log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+                        struct entry **out, unsigned *count);
 
 #endif

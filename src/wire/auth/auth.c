@@ -60,7 +60,7 @@ const char *auth_mode_option(enum auth_mode mode)
 }
 
 /* Certificates alone do not replace users: each certificate would have all permissions. */
-int auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why)
+enum err auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why)
 {
     if (!auth_mode_needs_credentials(of_backup) || auth_mode_of_options(o) >= of_backup || o->ignore_backup_auth)
         return 0;
@@ -314,7 +314,7 @@ static bool is_name_of_holder(struct view name)
     return auth_name_is_valid(view_of(name.data + role_size + 1, name.size - role_size - 1));
 }
 
-int auth_key_decode(struct view key, struct auth_record *out)
+enum err auth_key_decode(struct view key, struct auth_record *out)
 {
     struct auth_record r = {};
 
@@ -328,7 +328,7 @@ int auth_key_decode(struct view key, struct auth_record *out)
     return 0;
 }
 
-int auth_record_decode(struct view key, struct view value, struct auth_record *out)
+enum err auth_record_decode(struct view key, struct view value, struct auth_record *out)
 {
     struct codec c = codec_decoder(value);
     struct auth_record r;

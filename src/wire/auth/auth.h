@@ -45,7 +45,7 @@ enum auth_mode auth_mode_of_name(struct view name);
 const char *auth_mode_option(enum auth_mode mode);
 /* Checks whether a server with these options may be a member of a cluster that was restored from a
  * backup with the mode `of_backup`. Returns 0 or ERR_REFUSED. */
-int auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why);
+enum err auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why);
 
 /* ---- permissions ---- */
 
@@ -149,8 +149,8 @@ static inline struct view auth_key_view(const struct auth_key *key)
 /* Appends the encoded value of the record, without its key. */
 void auth_record_encode(const struct auth_record *r, struct bytes *value);
 /* Decodes a record. *out points into `key` and `value`. Returns 0 or ERR_MALFORMED. */
-int auth_record_decode(struct view key, struct view value, struct auth_record *out);
-int auth_key_decode(struct view key, struct auth_record *out); /* sets only kind and name */
+enum err auth_record_decode(struct view key, struct view value, struct auth_record *out);
+enum err auth_key_decode(struct view key, struct auth_record *out); /* sets only kind and name */
 
 /* Returns the number of bytes that a record counts towards AUTH_STATE_MAX_BYTES. */
 uint64_t auth_record_bytes(const struct record *r);

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "wire/auth/auth.h"
 
 /* The kinds of change. The comments list the fields of struct auth_change that each kind uses.
@@ -114,6 +115,6 @@ bool auth_change_restricts(const struct auth_change *change);
 void auth_change_encode(const struct auth_change *in, struct bytes *out);
 /* Decodes a change. *out points into `in`. Returns ERR_MALFORMED for an invalid encoding, and for a
  * change that auth_change_check rejects. */
-int auth_change_decode(struct view in, struct auth_change *out);
+enum err auth_change_decode(struct view in, struct auth_change *out);
 
 #endif

@@ -166,11 +166,11 @@ static void storm(void)
 
 /* ---- forge ---- */
 
-static int say_message(struct link *l, const struct raft_message *m, struct refusal *refusal)
+static enum err say_message(struct link *l, const struct raft_message *m, struct refusal *refusal)
 {
     struct bytes out;
     struct iovec part;
-    int err;
+    enum err err;
 
     bytes_init(&out, 4096);
     message_encode(m, &out);
@@ -189,7 +189,7 @@ static void claim_leadership(struct link *l, const struct hello *h, struct refus
                             .dump = {.pos = {m.term, m.term}, .size = (uint64_t)1 << 40, .checksum = 1}};
     struct bytes out;
     struct iovec part;
-    int err;
+    enum err err;
 
     m.type = RAFT_REQUEST_VOTE;
     m.vote.last = (struct raft_pos){m.term, m.term};
@@ -222,7 +222,7 @@ static void forge(uint64_t cluster, raft_id from, raft_id to)
                       .peer = "localhost:1"};
     struct link *l = link_new();
     struct refusal refusal = {};
-    int err = link_open(l, &at, &h, 10000, &refusal);
+    enum err err = link_open(l, &at, &h, 10000, &refusal);
 
     if (err == 0)
         claim_leadership(l, &h, &refusal);

@@ -28,7 +28,7 @@ static int merge_queue(const char *path)
 {
     struct kv_store *kv = NULL;
     struct why why = {};
-    int err = kv_store_open(path, KV_NO_QUOTA, 2, &kv, &why);
+    enum err err = kv_store_open(path, KV_NO_QUOTA, 2, &kv, &why);
 
     for (unsigned i = 0; i < 10000 && err == 0 && kv_queue_can_shrink(kv); i++)
         err = kv_store_commit(kv);

@@ -137,11 +137,11 @@ static bool is_wanted(void *walk, struct history_position place, struct view key
 /* ---- the list ---- */
 
 /* The history has no leases, so the grant stays unknown if the lease has ended since the change. */
-static int find_grant(struct kv_read_txn *t, struct key_change *change)
+static enum err find_grant(struct kv_read_txn *t, struct key_change *change)
 {
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct record lease;
-    const int err = kv_read_txn_get_lease(t, record_lease_key(change->record.lease, buffer), &lease);
+    const enum err err = kv_read_txn_get_lease(t, record_lease_key(change->record.lease, buffer), &lease);
 
     if (err == ERR_NOT_FOUND)
         return 0;
@@ -154,11 +154,11 @@ static int find_grant(struct kv_read_txn *t, struct key_change *change)
     return 0;
 }
 
-static int add_change(struct kv_read_txn *t, struct catch_up_batch *e, const struct history_change *from)
+static enum err add_change(struct kv_read_txn *t, struct catch_up_batch *e, const struct history_change *from)
 {
     struct key_change change = {
         .kind = from->kind, .record = from->record, .number = from->position.number, .origin = from->origin};
-    const int err = change.record.lease != 0 ? find_grant(t, &change) : 0;
+    const enum err err = change.record.lease != 0 ? find_grant(t, &change) : 0;
 
     if (err != 0)
         return err;
@@ -172,11 +172,11 @@ static int add_change(struct kv_read_txn *t, struct catch_up_batch *e, const str
 }
 
 /* Sets e->end, which stays HISTORY_END if no row is left. */
-static int fill_list(struct kv_read_txn *t, struct catch_up_batch *e, struct kv_replay *replay)
+static enum err fill_list(struct kv_read_txn *t, struct catch_up_batch *e, struct kv_replay *replay)
 {
     struct history_change change;
     struct history_position rest;
-    int err = 0;
+    enum err err = 0;
 
     e->end = HISTORY_END;
     while (e->list->list.size < e->bytes_max) {
@@ -193,7 +193,7 @@ static int fill_list(struct kv_read_txn *t, struct catch_up_batch *e, struct kv_
     return 0;
 }
 
-static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e)
+static enum err walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e)
 {
     struct walk *w = walk_new(e);
     const struct history_query query = {.keys = KEY_SPAN_ALL,
@@ -205,7 +205,7 @@ static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_
                                         .with_previous = e->with_previous,
                                         .rows_max = e->rows_max};
     struct kv_replay *replay = kv_replay_open(t, budget, &query);
-    const int err = fill_list(t, e, replay);
+    const enum err err = fill_list(t, e, replay);
 
     if (history_position_compare(w->given_up_at, e->end) < 0)
         e->end = w->given_up_at;
@@ -214,10 +214,10 @@ static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_
     return err;
 }
 
-int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e)
+enum err kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e)
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
-    int err = 0;
+    enum err err = 0;
 
     CHECK(e->list == NULL);
     CHECK(e->bytes_max <= CHANGES_BYTES_MAX);

@@ -3,6 +3,7 @@
 #define STORE_KV_HISTORY_KV_CATCH_UP_H
 
 #include "base/budget.h"
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 #include "wire/catch_up.h"
 
@@ -10,6 +11,6 @@
  * `e` (wire/catch_up.h). The caller then owns e->list, the list of those changes. The read
  * transaction must show the store as of the entry e->needed or later. The errors are those of
  * kv_history.h. After an error, e->list is NULL. */
-int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e);
+enum err kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e);
 
 #endif

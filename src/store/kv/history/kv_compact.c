@@ -6,9 +6,9 @@
 #include "base/mutants.h"
 #include "store/kv/history/kv_history.h"
 
-int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
+enum err kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
 {
-    int err = rows->find(rows->context, (struct history_position){revision, 0}, ROW_FROM, out);
+    enum err err = rows->find(rows->context, (struct history_position){revision, 0}, ROW_FROM, out);
 
     if (err == 0 && out->position.number != 0)
         return ERR_CORRUPT;
@@ -16,11 +16,11 @@ int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, st
 }
 
 /* Returns the totals of all rows before `revision`, which must be at least metadata->first. */
-static int totals_before(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
-                         struct history_totals *out)
+static enum err totals_before(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
+                              struct history_totals *out)
 {
     struct history_row row;
-    int err = kv_compact_find_revision(rows, revision, &row);
+    enum err err = kv_compact_find_revision(rows, revision, &row);
 
     if (err == ERR_NOT_FOUND) {
         *out = history_totals_of_all(metadata);
@@ -32,12 +32,12 @@ static int totals_before(const struct kv_rows *rows, const struct metadata *meta
     return 0;
 }
 
-static int describe(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
-                    struct history_revision *out)
+static enum err describe(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
+                         struct history_revision *out)
 {
     struct history_row last, first;
     struct history_totals after;
-    int err = rows->find(rows->context, (struct history_position){revision, UINT64_MAX}, ROW_BEFORE, &last);
+    enum err err = rows->find(rows->context, (struct history_position){revision, UINT64_MAX}, ROW_BEFORE, &last);
 
     if (err == 0 && last.position.revision < metadata->first)
         return ERR_NOT_FOUND;
@@ -56,11 +56,11 @@ static int describe(const struct kv_rows *rows, const struct metadata *metadata,
 
 /* ---- the commands ---- */
 
-static int raise_compact_revision(const struct kv_rows *rows, struct metadata *m, raft_index compact_revision)
+static enum err raise_compact_revision(const struct kv_rows *rows, struct metadata *m, raft_index compact_revision)
 {
     struct history_revision last = {.time_ms = m->compact_time_ms};
     struct history_totals dropped;
-    int err = 0;
+    enum err err = 0;
 
     if (compact_revision <= m->compact_revision)
         return 0;
@@ -90,10 +90,10 @@ static void drop_all(struct metadata *m)
     m->compact_time_ms = m->changed_ms;
 }
 
-int kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision)
+enum err kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision)
 {
     struct metadata *m = a->metadata;
-    int err = 0;
+    enum err err = 0;
 
     if (compact_revision > m->store_revision)
         drop_all(m);
@@ -104,7 +104,7 @@ int kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision)
     return err;
 }
 
-int kv_compact_by_request(struct kv_applying *a, raft_index compact_revision)
+enum err kv_compact_by_request(struct kv_applying *a, raft_index compact_revision)
 {
     struct metadata *m = a->metadata;
 
@@ -120,7 +120,7 @@ int kv_compact_by_request(struct kv_applying *a, raft_index compact_revision)
 /* ---- searches ---- */
 
 /* Finds the last revision that is preceded by less than `bytes` of rows, or 0 if there is none. */
-static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+static enum err find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
     const struct metadata *metadata = kv_read_txn_metadata(t);
@@ -130,7 +130,7 @@ static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *o
     while (begin < end) {
         const raft_index middle = begin + (end - begin) / 2;
         struct history_row row;
-        int err = kv_compact_find_revision(rows, middle, &row);
+        enum err err = kv_compact_find_revision(rows, middle, &row);
 
         if (err != 0 && err != ERR_NOT_FOUND)
             return err;
@@ -145,11 +145,11 @@ static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *o
     return 0;
 }
 
-int kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+enum err kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
     raft_index last = 0;
-    int err = 0;
+    enum err err = 0;
 
     if (metadata->kept.bytes > bytes)
         err = find_last_before(t, history_totals_of_all(metadata).bytes - bytes, &last);
@@ -158,15 +158,15 @@ int kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, 
     return err;
 }
 
-int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out)
+enum err kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out)
 {
     raft_index compact_revision = 0;
-    int err = kv_history_compact_revision_for_size(t, bytes, &compact_revision);
+    enum err err = kv_history_compact_revision_for_size(t, bytes, &compact_revision);
 
     return err != 0 ? err : kv_history_describe(t, compact_revision - 1, out);
 }
 
-int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)
+enum err kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)
 {
     return describe(&kv_read_txn_tables(t, NULL)->rows, kv_read_txn_metadata(t), revision, out);
 }

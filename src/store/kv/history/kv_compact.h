@@ -4,15 +4,16 @@
 #ifndef STORE_KV_HISTORY_KV_COMPACT_H
 #define STORE_KV_HISTORY_KV_COMPACT_H
 
+#include "base/err.h"
 #include "raft/raft.h"
 #include "store/kv/kv_applying.h"
 
 /* Applies a COMMAND_AUTO_COMPACT, which the leader proposes to limit the history's age or size. */
-int kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision);
+enum err kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision);
 /* Applies a COMMAND_COMPACT, which a client has requested. */
-int kv_compact_by_request(struct kv_applying *a, raft_index compact_revision);
+enum err kv_compact_by_request(struct kv_applying *a, raft_index compact_revision);
 
 /* Finds the first history row whose revision is at least `revision`. */
-int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out);
+enum err kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out);
 
 #endif

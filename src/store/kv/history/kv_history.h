@@ -14,6 +14,7 @@
 
 #include "base/budget.h"
 #include "base/bytes.h"
+#include "base/err.h"
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
 #include "wire/history.h"
@@ -25,7 +26,7 @@
  * time, the result is the store's revision. If the clock was briefly set back, the search
  * disregards the times of the revisions from that period. Returns ERR_NOT_FOUND if the time
  * precedes the history. The result is cached for later calls (kv_pages.c). */
-int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out);
+enum err kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out);
 
 /* The result of a search for the revision that was current at a given time. The search has covered
  * the revisions first..last. All zeros means that no search has been made. */
@@ -36,8 +37,8 @@ struct time_search {
 /* Searches like kv_history_revision_at, but uses *known, the result of an earlier search for the
  * same time, as its cache. It scans only the revisions that *known does not cover, and updates
  * *known. */
-int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, struct time_search *known,
-                           raft_index *out);
+enum err kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms,
+                                struct time_search *known, raft_index *out);
 
 struct history_age {
     uint64_t now_ms, max_ms;
@@ -50,13 +51,13 @@ struct history_age {
  * This function and kv_history_compact_revision_for_size may yield the store's revision plus 1,
  * which makes COMMAND_AUTO_COMPACT drop the whole history. If there is nothing to drop, they yield
  * the current compact revision. */
-int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
+enum err kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
 
 /* ---- sizes (kv_compact.c, kv_top_writer.c): binary searches, which need no budget ---- */
 
 /* Finds the lowest compact revision at which the history's size (metadata.kept.bytes) is at most
  * `bytes`. */
-int kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
+enum err kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
 
 struct history_revision {
     raft_index revision;
@@ -65,14 +66,14 @@ struct history_revision {
 };
 /* Describes the last revision with changes that is not above `revision`. Returns ERR_NOT_FOUND if
  * the history has none. */
-int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out);
+enum err kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out);
 /* Describes the newest revision that does not fit in a history of `bytes` bytes. Returns
  * ERR_NOT_FOUND if all revisions fit. */
-int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
+enum err kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
 
 /* Finds the user whose changes occupy the most bytes of the history, or the client address if the
  * cluster has no users. Returns ERR_NOT_FOUND if the history is empty. */
-int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out);
+enum err kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out);
 
 /* ---- the changes (kv_replay.c) ---- */
 
@@ -105,7 +106,7 @@ struct kv_replay;
 struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query);
 /* Reads the next change, which is valid until the next call. Returns ERR_NOT_FOUND at the end, or
  * after rows_max. */
-int kv_replay_next(struct kv_replay *r, struct history_change *out);
+enum err kv_replay_next(struct kv_replay *r, struct history_change *out);
 /* Returns whether there may be changes that the cursor has not returned. If so, a new query can
  * read them by using *rest as its `begin`, or as its `end` if the query is newest_first. */
 bool kv_replay_rest(const struct kv_replay *r, struct history_position *rest);
@@ -133,7 +134,7 @@ bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget 
  * that list, and undo.planned to the store's revision. Pass NULL for `runs` if the command will
  * have no plan. Returns ERR_NOT_FOUND if undo->revision has been compacted, and ERR_INVALID if
  * `undo` names a revision above the store's. */
-int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
-                         void *context, struct bytes *runs, struct undo_plan *out);
+enum err kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo,
+                              undo_visitor *visit, void *context, struct bytes *runs, struct undo_plan *out);
 
 #endif

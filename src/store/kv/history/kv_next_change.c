@@ -45,11 +45,11 @@ static double expected_work(const struct change_search *search)
     return share * (double)(live->version - 1) * KV_CHANGE_SEEK_ROWS;
 }
 
-static int scan(struct walk *w)
+static enum err scan(struct walk *w)
 {
     for (unsigned i = 0; i < KV_CHANGE_SCAN_ROWS; i++) {
         struct history_position next = *w->unscanned;
-        const int err = kv_rows_take(w->rows, &next, w->row);
+        const enum err err = kv_rows_take(w->rows, &next, w->row);
 
         if (err != 0)
             return err;
@@ -74,11 +74,11 @@ static void pass_link(struct walk *w)
 
 /* The rows of a revision are in no order, so the chain reads them until it meets the key. But it
  * tries the key's previous number first, since clients often repeat a transaction. */
-static int take_chain_step(struct walk *w)
+static enum err take_chain_step(struct walk *w)
 {
     const bool is_guess = w->guess != 0;
     struct history_position next = {w->chain.revision, is_guess ? w->guess : w->chain.number};
-    const int err = kv_rows_take(w->rows, &next, w->row);
+    const enum err err = kv_rows_take(w->rows, &next, w->row);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
@@ -98,14 +98,14 @@ static int take_chain_step(struct walk *w)
     return 0;
 }
 
-static int follow_chain(struct walk *w)
+static enum err follow_chain(struct walk *w)
 {
     unsigned work = 0;
 
     /* In the revision that the scan has reached, the chain would only repeat the scan's work. */
     while (work < KV_CHANGE_CHAIN_ROWS && w->chain.revision > w->unscanned->revision && !w->has_arrived) {
         const bool seeks = w->chain.number == 0;
-        const int err = take_chain_step(w);
+        const enum err err = take_chain_step(w);
 
         if (err != 0)
             return err;
@@ -114,13 +114,13 @@ static int follow_chain(struct walk *w)
     return 0;
 }
 
-int kv_next_change(const struct kv_rows *rows, const struct change_search *search, struct history_position *unscanned,
-                   struct history_row *out)
+enum err kv_next_change(const struct kv_rows *rows, const struct change_search *search,
+                        struct history_position *unscanned, struct history_row *out)
 {
     struct walk w = {
         .rows = rows, .search = search, .unscanned = unscanned, .chain = {start_of_chain(search), 0}, .row = out};
     double head_start = expected_work(search);
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && !w.has_arrived) {
         err = scan(&w);

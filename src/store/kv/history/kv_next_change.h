@@ -3,6 +3,7 @@
 #ifndef STORE_KV_HISTORY_KV_NEXT_CHANGE_H
 #define STORE_KV_HISTORY_KV_NEXT_CHANGE_H
 
+#include "base/err.h"
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
 #include "wire/record.h"
@@ -20,7 +21,7 @@ struct change_search {
  * *unscanned is the first row that the search has not ruled out. Initially it must be the beginning
  * of the next revision. A search that has exhausted its budget can be repeated with the same
  * *unscanned, and then continues there. */
-int kv_next_change(const struct kv_rows *rows, const struct change_search *search, struct history_position *unscanned,
-                   struct history_row *out);
+enum err kv_next_change(const struct kv_rows *rows, const struct change_search *search,
+                        struct history_position *unscanned, struct history_row *out);
 
 #endif

@@ -18,11 +18,11 @@ struct kv_page {
 
 /* ---- the revision of a time, which each page of a search asks for ---- */
 
-int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out)
+enum err kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out)
 {
     const struct view name = view_of(&time_ms, sizeof time_ms); /* shorter than that of any page */
     struct bookmark b = kv_bookmarks_take_named(t->store->history_bookmarks, name, kv_version_of(t));
-    const int err = kv_history_search_time(t, budget, time_ms, &b.search, out);
+    const enum err err = kv_history_search_time(t, budget, time_ms, &b.search, out);
 
     b.made_in = kv_version_of(t);
     if (b.search.last != 0)
@@ -73,9 +73,9 @@ static void leave_cursor(struct kv_page *p)
 
 /* ---- a page ---- */
 
-static int next_shown(const struct page_query *q, struct kv_replay *replay, struct history_change *out)
+static enum err next_shown(const struct page_query *q, struct kv_replay *replay, struct history_change *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     do
         err = kv_replay_next(replay, out);
@@ -84,8 +84,8 @@ static int next_shown(const struct page_query *q, struct kv_replay *replay, stru
 }
 
 /* Lowers *end to the start of the page. The changes that it passes are read without values. */
-static int walk_to_start(struct kv_read_txn *t, struct budget *budget, const struct page_query *q,
-                         struct history_position *end)
+static enum err walk_to_start(struct kv_read_txn *t, struct budget *budget, const struct page_query *q,
+                              struct history_position *end)
 {
     const struct history_query revision = {.keys = q->rows.keys,
                                            .begin = {q->start.revision, 0},
@@ -94,7 +94,7 @@ static int walk_to_start(struct kv_read_txn *t, struct budget *budget, const str
                                            .newest_first = true};
     struct history_change change = {.position = revision.end};
     struct kv_replay *replay = kv_replay_open(t, budget, &revision);
-    int err = 0;
+    enum err err = 0;
 
     for (uint64_t i = 0; i < q->start.passed && err == 0; i++)
         err = next_shown(q, replay, &change);
@@ -108,14 +108,15 @@ static int walk_to_start(struct kv_read_txn *t, struct budget *budget, const str
     return 0;
 }
 
-int kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query, struct kv_page **out)
+enum err kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query,
+                      struct kv_page **out)
 {
     const bool is_later_page = query->start.revision != 0;
     struct kv_replay *replay = is_later_page ? take_cursor(t, budget, query) : NULL;
 
     if (replay == NULL) {
         struct history_query rows = query->rows;
-        const int err = is_later_page ? walk_to_start(t, budget, query, &rows.end) : 0;
+        const enum err err = is_later_page ? walk_to_start(t, budget, query, &rows.end) : 0;
 
         if (err != 0)
             return err;
@@ -126,9 +127,9 @@ int kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page
     return 0;
 }
 
-int kv_page_next(struct kv_page *p, struct history_change *out)
+enum err kv_page_next(struct kv_page *p, struct history_change *out)
 {
-    const int err = next_shown(&p->query, p->replay, out);
+    const enum err err = next_shown(&p->query, p->replay, out);
 
     p->has_change = err == 0;
     if (err != 0)

@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "store/kv/history/kv_history.h"
 
 /* The position at which a page starts. The page starts among the changes of `revision`, and skips
@@ -32,10 +33,11 @@ struct page_query {
 };
 
 struct kv_page;
-int kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query, struct kv_page **out);
+enum err kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query,
+                      struct kv_page **out);
 /* kv_page_next reads the page's next change, like kv_replay_next. kv_page_rest returns whether more
  * changes may remain, like kv_replay_rest. */
-int kv_page_next(struct kv_page *p, struct history_change *out);
+enum err kv_page_next(struct kv_page *p, struct history_change *out);
 bool kv_page_rest(const struct kv_page *p, struct history_position *rest);
 /* Returns the start of the following page, which begins with the change that kv_page_next has just
  * returned. */

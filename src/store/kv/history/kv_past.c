@@ -151,12 +151,12 @@ static void keep_first_half(struct kv_past *p)
     all->last = all->items[all->count - 1];
 }
 
-static int walk_rows(struct kv_past *p)
+static enum err walk_rows(struct kv_past *p)
 {
     struct formers *all = &p->formers;
     bool has_added = false;
     struct history_row row;
-    int err = 0;
+    enum err err = 0;
 
     drop_formers(all, 0, all->next);
     all->next = 0;
@@ -178,13 +178,13 @@ static int walk_rows(struct kv_past *p)
 }
 
 /* Takes the place of walk_rows for a single key, whose live record has been looked up. */
-static int find_former_of_key(struct kv_past *p)
+static enum err find_former_of_key(struct kv_past *p)
 {
     struct formers *all = &p->formers;
     const struct change_search search = {
         .key = p->keys.key, .revision = p->revision, .live = p->live_state == LIVE_FOUND ? &p->live : NULL};
     struct history_row row;
-    int err = 0;
+    enum err err = 0;
 
     drop_formers(all, 0, all->count);
     all->next = 0;
@@ -210,10 +210,10 @@ void kv_past_forget(struct kv_past *p)
 }
 
 /* The first former key that is to come; NULL: there is none. */
-static int peek_former(struct kv_past *p, const struct former **out)
+static enum err peek_former(struct kv_past *p, const struct former **out)
 {
     struct formers *all = &p->formers;
-    int err = 0;
+    enum err err = 0;
 
     if (all->next == all->count && all->last != NULL) {
         kv_past_forget(p);
@@ -227,7 +227,7 @@ static int peek_former(struct kv_past *p, const struct former **out)
 
 /* ---- live keys ---- */
 
-static int find_live(struct kv_past *p, unsigned flags)
+static enum err find_live(struct kv_past *p, unsigned flags)
 {
     const struct kv_tables *t = p->tables;
 
@@ -239,9 +239,9 @@ static int find_live(struct kv_past *p, unsigned flags)
     return t->find(t->context, bytes_view(&p->edge), flags, &p->live);
 }
 
-static int peek_live(struct kv_past *p, unsigned flags)
+static enum err peek_live(struct kv_past *p, unsigned flags)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (p->live_state != LIVE_UNKNOWN)
         return 0;
@@ -275,10 +275,10 @@ struct meeting {
 };
 
 /* Finds the next key that is live or former. */
-static int meet(struct kv_past *p, unsigned flags, struct meeting *out)
+static enum err meet(struct kv_past *p, unsigned flags, struct meeting *out)
 {
     const struct former *former = NULL;
-    int err = peek_live(p, flags);
+    enum err err = peek_live(p, flags);
     int order = 0; /* of the live key and the former one */
 
     if (err == 0)
@@ -319,11 +319,11 @@ static struct view corrupt_key(const struct kv_past *p)
 }
 
 /* `flags` are for the live records. */
-static int take(struct kv_past *p, unsigned flags, struct record *out)
+static enum err take(struct kv_past *p, unsigned flags, struct record *out)
 {
     for (;;) {
         struct meeting m;
-        int err = meet(p, flags, &m);
+        enum err err = meet(p, flags, &m);
 
         if (err == 0 && m.former != NULL)
             err = kv_rows_old(&p->tables->rows, key_of(m.former), m.former->old, &p->buffer, out);
@@ -341,12 +341,12 @@ static int take(struct kv_past *p, unsigned flags, struct record *out)
     }
 }
 
-int kv_past_next(struct kv_past *p, struct record *out)
+enum err kv_past_next(struct kv_past *p, struct record *out)
 {
     return take(p, KV_FIND_VERIFIED, out);
 }
 
-int kv_past_skim(struct kv_past *p, struct record *out)
+enum err kv_past_skim(struct kv_past *p, struct record *out)
 {
     return take(p, KV_FIND_HEAD, out);
 }

@@ -6,6 +6,7 @@
 #ifndef STORE_KV_HISTORY_KV_PAST_H
 #define STORE_KV_HISTORY_KV_PAST_H
 
+#include "base/err.h"
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
 
@@ -27,10 +28,10 @@ void kv_past_close(struct kv_past *p); /* `p` may be NULL */
 /* Reads the next record, which is valid until the next call. Returns ERR_NOT_FOUND at the end.
  * After an error, out->key is the key of the corrupt record if that key is known and in the range,
  * and is otherwise empty. */
-int kv_past_next(struct kv_past *p, struct record *out);
+enum err kv_past_next(struct kv_past *p, struct record *out);
 /* Works like kv_past_next, but avoids reading the value if possible. The record is then not
  * verified, so it may be corrupt. */
-int kv_past_skim(struct kv_past *p, struct record *out);
+enum err kv_past_skim(struct kv_past *p, struct record *out);
 
 /* Returns the boundary between the keys already returned and the remaining keys. In ascending order
  * this is the lowest key that may follow, and in descending order the last key returned. The view

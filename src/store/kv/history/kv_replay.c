@@ -75,11 +75,11 @@ static void keep_origin(struct kv_replay *r, const struct history_row *first)
                                 .client = copy_text(r->client, first->origin.client)};
 }
 
-static int find_origin(struct kv_replay *r, raft_index revision)
+static enum err find_origin(struct kv_replay *r, raft_index revision)
 {
     struct history_position place = {revision, 0};
     struct history_row first;
-    int err = 0;
+    enum err err = 0;
 
     if (r->origin_of == revision)
         return 0;
@@ -93,10 +93,10 @@ static int find_origin(struct kv_replay *r, raft_index revision)
 }
 
 /* The same for the revision of *row, which is valid afterwards. */
-static int find_origin_of_row(struct kv_replay *r, struct history_row *row)
+static enum err find_origin_of_row(struct kv_replay *r, struct history_row *row)
 {
     struct history_position place = row->position;
-    int err = 0;
+    enum err err = 0;
 
     if (place.number == 0)
         keep_origin(r, row);
@@ -129,11 +129,11 @@ static bool is_out_of_rows(const struct kv_replay *r)
 }
 
 /* Takes the next row of any key out of begin..end. ERR_NOT_FOUND: there is none. */
-static int take_row(struct kv_replay *r, struct history_row *row)
+static enum err take_row(struct kv_replay *r, struct history_row *row)
 {
     const struct kv_rows *rows = &r->tables->rows;
     struct history_query *q = &r->query;
-    int err = 0;
+    enum err err = 0;
 
     if (q->newest_first)
         err = rows->find(rows->context, q->end, ROW_BEFORE, row);
@@ -179,14 +179,14 @@ static void add_item(struct kv_replay *r, const struct history_row *row)
 }
 
 /* ERR_NOT_FOUND: the query leaves the row out. */
-static int check_row(struct kv_replay *r, struct history_row *row)
+static enum err check_row(struct kv_replay *r, struct history_row *row)
 {
     const struct history_query *q = &r->query;
 
     if (!key_span_has(q->keys, row->key))
         return ERR_NOT_FOUND;
     if (q->filter != NULL) {
-        int err = 0;
+        enum err err = 0;
 
         if (!history_filter_has_key(q->filter, row->key) || !history_filter_has_kind(q->filter, row))
             return ERR_NOT_FOUND;
@@ -199,13 +199,13 @@ static int check_row(struct kv_replay *r, struct history_row *row)
     return q->wants == NULL || q->wants(q->context, row->position, row->key) ? 0 : ERR_NOT_FOUND;
 }
 
-static int fill_window(struct kv_replay *r)
+static enum err fill_window(struct kv_replay *r)
 {
     clear_window(r);
     r->items = xmalloc(r->count_max * sizeof(struct item *));
     while (r->count < r->count_max && r->key_bytes < KV_REPLAY_KEY_BYTES && !is_out_of_rows(r)) {
         struct history_row row;
-        int err = take_row(r, &row);
+        enum err err = take_row(r, &row);
 
         if (err == ERR_NOT_FOUND) {
             r->has_seen_all = true;
@@ -282,8 +282,8 @@ static void begin_walk(struct kv_replay *r)
 }
 
 /* Finds the first change of the query's single key after `revision`. `live` may be NULL. */
-static int find_next_change(struct kv_replay *r, raft_index revision, const struct record *live,
-                            struct history_row *out)
+static enum err find_next_change(struct kv_replay *r, raft_index revision, const struct record *live,
+                                 struct history_row *out)
 {
     const struct change_search search = {.key = r->query.keys.key, .revision = revision, .live = live};
     struct history_position unscanned = {revision + 1, 0};
@@ -291,10 +291,10 @@ static int find_next_change(struct kv_replay *r, raft_index revision, const stru
     return kv_next_change(&r->tables->rows, &search, &unscanned, out);
 }
 
-static int follow_key_until_found(struct kv_replay *r, struct item *item, const struct record *live)
+static enum err follow_key_until_found(struct kv_replay *r, struct item *item, const struct record *live)
 {
     struct history_row row;
-    const int err = find_next_change(r, item->place.revision, live, &row);
+    const enum err err = find_next_change(r, item->place.revision, live, &row);
 
     if (err != 0)
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
@@ -305,7 +305,7 @@ static int follow_key_until_found(struct kv_replay *r, struct item *item, const 
 }
 
 /* `live` is the current record of the item's key, or NULL if that is deleted. */
-static int walk_until_found(struct kv_replay *r, struct item *item, const struct record *live)
+static enum err walk_until_found(struct kv_replay *r, struct item *item, const struct record *live)
 {
     if (r->by_name == NULL)
         begin_walk(r);
@@ -313,7 +313,7 @@ static int walk_until_found(struct kv_replay *r, struct item *item, const struct
         return follow_key_until_found(r, item, live);
     while (item->set.revision == 0) {
         struct history_row row;
-        int err = kv_rows_take(&r->tables->rows, &r->walk_next, &row);
+        enum err err = kv_rows_take(&r->tables->rows, &r->walk_next, &row);
 
         if (err != 0)
             return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* the record must be somewhere */
@@ -322,9 +322,9 @@ static int walk_until_found(struct kv_replay *r, struct item *item, const struct
     return 0;
 }
 
-static int find_new_record(struct kv_replay *r, struct item *item, struct record *out)
+static enum err find_new_record(struct kv_replay *r, struct item *item, struct record *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (item->set.revision == 0) {
         err = r->tables->find(r->tables->context, key_of(item), KV_FIND_VERIFIED, out);
@@ -338,9 +338,9 @@ static int find_new_record(struct kv_replay *r, struct item *item, struct record
 
 /* ---- the cursor ---- */
 
-static int show_item(struct kv_replay *r, struct item *item, struct history_change *out)
+static enum err show_item(struct kv_replay *r, struct item *item, struct history_change *out)
 {
-    int err = find_origin(r, item->place.revision);
+    enum err err = find_origin(r, item->place.revision);
 
     *out = (struct history_change){.position = item->place,
                                    .kind = item->kind,
@@ -354,9 +354,9 @@ static int show_item(struct kv_replay *r, struct item *item, struct history_chan
     return err;
 }
 
-int kv_replay_next(struct kv_replay *r, struct history_change *out)
+enum err kv_replay_next(struct kv_replay *r, struct history_change *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (r->next == r->count && !r->has_seen_all)
         err = fill_window(r);

@@ -97,7 +97,7 @@ static void encode_row(struct history_row *row, uint8_t *out, size_t size)
     codec_put_u64(out, checksum_of(row->position, out, size));
 }
 
-static int decode_row(const MDB_val *key, const MDB_val *data, struct history_row *out)
+static enum err decode_row(const MDB_val *key, const MDB_val *data, struct history_row *out)
 {
     const uint8_t *bytes = data->mv_data;
 
@@ -153,12 +153,13 @@ static int move_cursor(const struct kv_row_reader *r, struct history_position pl
     return rc == 0 ? mdb_cursor_get(r->cursor, key, data, MDB_PREV) : rc;
 }
 
-static int find_row(const struct source *from, struct kv_row_reader *r, struct history_position place,
-                    enum row_side side, struct history_row *out)
+static enum err find_row(const struct source *from, struct kv_row_reader *r, struct history_position place,
+                         enum row_side side, struct history_row *out)
 {
     uint8_t buffer[PLACE_SIZE];
     MDB_val key = place_key(place, buffer), data;
-    int rc = 0, err = 0;
+    int rc = 0;
+    enum err err = 0;
 
     if (r->cursor == NULL)
         rc = mdb_cursor_open(from->txn, env_table(from->env, HISTORY_ROWS), &r->cursor);
@@ -189,7 +190,7 @@ static size_t piece_size_of(const struct source *from)
 }
 
 /* Finds the bytes from the start of a piece to the end of the value that contains it. */
-static int find_piece(const struct source *from, uint64_t number, struct view *out)
+static enum err find_piece(const struct source *from, uint64_t number, struct view *out)
 {
     const size_t piece_size = piece_size_of(from);
     uint8_t buffer[NUMBER_SIZE];
@@ -214,8 +215,8 @@ static int find_piece(const struct source *from, uint64_t number, struct view *o
     return 0;
 }
 
-static int read_old(const struct source *from, struct view key, struct history_old old, struct bytes *buffer,
-                    struct record *out)
+static enum err read_old(const struct source *from, struct view key, struct history_old old, struct bytes *buffer,
+                         struct record *out)
 {
     const size_t piece_size = piece_size_of(from);
     MDB_val stored;
@@ -226,7 +227,7 @@ static int read_old(const struct source *from, struct view key, struct history_o
         const uint64_t at = old.at + buffer->size;
         const size_t offset = at % piece_size;
         struct view piece;
-        int err = find_piece(from, at / piece_size, &piece);
+        enum err err = find_piece(from, at / piece_size, &piece);
 
         if (err != 0)
             return err;
@@ -285,7 +286,7 @@ void kv_rows_clear(struct kv_row_writer *w)
     bytes_clear(&w->held_stream);
 }
 
-static int put_piece(struct kv_row_sink sink, uint64_t number, struct view piece, unsigned flags)
+static enum err put_piece(struct kv_row_sink sink, uint64_t number, struct view piece, unsigned flags)
 {
     uint8_t buffer[NUMBER_SIZE];
     MDB_val key = number_key(number, buffer), data = env_val(piece);
@@ -300,13 +301,13 @@ static int put_piece(struct kv_row_sink sink, uint64_t number, struct view piece
 }
 
 /* Adds `more` to the last piece, which ends at the offset `at` of the stream. */
-static int extend_piece(struct kv_row_sink sink, uint64_t at, struct view more)
+static enum err extend_piece(struct kv_row_sink sink, uint64_t at, struct view more)
 {
     const struct source from = {.env = sink.env, .txn = sink.txn};
     const size_t piece_size = piece_size_in(sink.env->file);
     uint8_t whole[KV_PIECE_PAGE];
     struct view begun;
-    int err = find_piece(&from, at / piece_size, &begun);
+    enum err err = find_piece(&from, at / piece_size, &begun);
 
     if (err != 0)
         return err;
@@ -316,11 +317,11 @@ static int extend_piece(struct kv_row_sink sink, uint64_t at, struct view more)
     return put_piece(sink, at / piece_size, view_of(whole, begun.size + more.size), 0);
 }
 
-static int put_held_stream(struct kv_row_sink sink)
+static enum err put_held_stream(struct kv_row_sink sink)
 {
     const size_t piece_size = piece_size_in(sink.env->file);
     struct view rest = bytes_view(&sink.writer->held_stream);
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && rest.size > 0) {
         const uint64_t at = *sink.stream_end - rest.size;
@@ -338,7 +339,7 @@ static int put_held_stream(struct kv_row_sink sink)
     return err;
 }
 
-static int put_held_rows(struct kv_row_sink sink)
+static enum err put_held_rows(struct kv_row_sink sink)
 {
     const struct bytes *held = &sink.writer->held_rows;
     MDB_cursor *c = NULL;
@@ -356,10 +357,10 @@ static int put_held_rows(struct kv_row_sink sink)
     return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(sink.env, rc);
 }
 
-int kv_rows_flush(struct kv_row_sink sink)
+enum err kv_rows_flush(struct kv_row_sink sink)
 {
     struct kv_row_writer *w = sink.writer;
-    int err = 0;
+    enum err err = 0;
 
     if (w->held_rows.size == 0)
         return 0;
@@ -394,7 +395,7 @@ static struct kv_row_sink sink_of_store(struct kv_store *s)
     return (struct kv_row_sink){s->env, s->open.txn, &s->open.row_writer, &s->open.state.stream_end, joins_pieces};
 }
 
-static int find_in_store(void *context, struct history_position place, enum row_side side, struct history_row *out)
+static enum err find_in_store(void *context, struct history_position place, enum row_side side, struct history_row *out)
 {
     struct kv_store *s = context;
     const struct source from = source_of_store(s);
@@ -403,8 +404,8 @@ static int find_in_store(void *context, struct history_position place, enum row_
     return find_row(&from, &s->open.row_reader, place, side, out);
 }
 
-static int read_old_in_store(void *context, struct view key, struct history_old old, struct bytes *buffer,
-                             struct record *out)
+static enum err read_old_in_store(void *context, struct view key, struct history_old old, struct bytes *buffer,
+                                  struct record *out)
 {
     const struct source from = source_of_store(context);
 
@@ -420,12 +421,12 @@ static int append_in_store(void *context, const struct history_row *row, const s
     return 0;
 }
 
-static int flush_in_store(void *context)
+static enum err flush_in_store(void *context)
 {
     return kv_rows_flush(sink_of_store(context));
 }
 
-int kv_rows_flush_if_many(struct kv_store *s)
+enum err kv_rows_flush_if_many(struct kv_store *s)
 {
     return kv_rows_held_bytes(&s->open.row_writer) >= KV_ROWS_HELD_BYTES_MAX ? flush_in_store(s) : 0;
 }
@@ -442,16 +443,17 @@ static struct source source_of_read_txn(const struct kv_read_txn *t)
     return (struct source){.env = t->store->env, .txn = t->reader->txn, .reader = t->reader};
 }
 
-static int spend(struct kv_read_txn *t, uint64_t work)
+static enum err spend(struct kv_read_txn *t, uint64_t work)
 {
     return t->budget == NULL || budget_spend(t->budget, work) ? 0 : ERR_TIMEOUT;
 }
 
-static int find_in_read_txn(void *context, struct history_position place, enum row_side side, struct history_row *out)
+static enum err find_in_read_txn(void *context, struct history_position place, enum row_side side,
+                                 struct history_row *out)
 {
     struct kv_read_txn *t = context;
     const struct source from = source_of_read_txn(t);
-    int err = 0;
+    enum err err = 0;
 
     CHECK(metadata_has_history(&t->state.metadata));
     env_work_begin(from.env);
@@ -460,12 +462,12 @@ static int find_in_read_txn(void *context, struct history_position place, enum r
     return err == 0 ? spend(t, KV_ROW_WORK) : err;
 }
 
-static int read_old_in_read_txn(void *context, struct view key, struct history_old old, struct bytes *buffer,
-                                struct record *out)
+static enum err read_old_in_read_txn(void *context, struct view key, struct history_old old, struct bytes *buffer,
+                                     struct record *out)
 {
     struct kv_read_txn *t = context;
     const struct source from = source_of_read_txn(t);
-    int err = 0;
+    enum err err = 0;
 
     env_work_begin(from.env);
     err = read_old(&from, key, old, buffer, out);
@@ -482,7 +484,7 @@ struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t)
 
 /* Deletes about `max` rows or pieces from the beginning of a table, as far as the number at the
  * beginning of their keys is less than `end`. Sets *has_more if one of those is left. */
-static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t max, bool *has_more)
+static enum err trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t max, bool *has_more)
 {
     MDB_cursor *c = NULL;
     int rc = mdb_cursor_open(s->open.txn, env_table(s->env, table), &c);
@@ -507,11 +509,11 @@ static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t
 
 /* The number of the first piece that a row from the compact revision on needs. If they need none,
  * the stream goes on with a new piece, so that no old value stays in the last one. */
-static int find_first_piece(struct kv_store *s, uint64_t *number)
+static enum err find_first_piece(struct kv_store *s, uint64_t *number)
 {
     struct kv_state *state = &s->open.state;
     struct history_row row;
-    int err = find_in_store(s, (struct history_position){state->metadata.first, 0}, ROW_FROM, &row);
+    enum err err = find_in_store(s, (struct history_position){state->metadata.first, 0}, ROW_FROM, &row);
 
     if (err == ERR_NOT_FOUND) {
         state->stream_end = roundup(state->stream_end, piece_size_in(s->env->file));
@@ -523,12 +525,12 @@ static int find_first_piece(struct kv_store *s, uint64_t *number)
     return 0;
 }
 
-int kv_rows_finish(struct kv_store *s, bool *has_more)
+enum err kv_rows_finish(struct kv_store *s, bool *has_more)
 {
     const struct kv_row_writer *added = &s->open.row_writer;
     const raft_index first = s->open.state.metadata.first;
     uint64_t first_piece = 0;
-    int err = kv_rows_flush(sink_of_store(s));
+    enum err err = kv_rows_flush(sink_of_store(s));
 
     *has_more = false;
     if (err != 0 || (first == s->state.metadata.first && !s->needs_trim))
@@ -543,14 +545,14 @@ int kv_rows_finish(struct kv_store *s, bool *has_more)
 
 /* ---- all rows ---- */
 
-int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context)
+enum err kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context)
 {
     const struct metadata *metadata = &t->state.metadata;
     const struct kv_rows rows = kv_rows_of_read_txn(t);
     struct metadata counted = {.dropped = metadata->dropped};
     struct history_position next = {metadata->first, 0};
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
-    int err = metadata_has_history(metadata) ? 0 : ERR_NOT_FOUND;
+    enum err err = metadata_has_history(metadata) ? 0 : ERR_NOT_FOUND;
 
     while (err == 0) {
         struct history_row row;

@@ -19,11 +19,11 @@ static struct walk walk_of(struct kv_read_txn *t, struct budget *budget)
     return (struct walk){&kv_read_txn_tables(t, budget)->rows, kv_read_txn_metadata(t)->first};
 }
 
-static int find_before(void *walk, raft_index revision, struct dated_revision *out)
+static enum err find_before(void *walk, raft_index revision, struct dated_revision *out)
 {
     const struct walk *w = walk;
     struct history_row row;
-    int err = w->rows->find(w->rows->context, (struct history_position){revision, 0}, ROW_BEFORE, &row);
+    enum err err = w->rows->find(w->rows->context, (struct history_position){revision, 0}, ROW_BEFORE, &row);
 
     if (err == ERR_NOT_FOUND || (err == 0 && row.position.revision < w->first))
         return 0;
@@ -42,12 +42,12 @@ static bool still_holds(const struct walk *w, const struct time_search *known)
 }
 
 /* n.earlier is the newest revision, and was made after that time. *found as in time_search. */
-static int search_back(struct walk *w, uint64_t time_ms, struct revision_pair n, const struct time_search *known,
-                       raft_index *found)
+static enum err search_back(struct walk *w, uint64_t time_ms, struct revision_pair n, const struct time_search *known,
+                            raft_index *found)
 {
     const struct revision_times times = {find_before, w};
     const raft_index known_last = still_holds(w, known) ? known->last : 0;
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && n.earlier.revision > known_last && n.earlier.time_ms > time_ms)
         err = revision_times_step_back(&times, &n);
@@ -60,13 +60,13 @@ static int search_back(struct walk *w, uint64_t time_ms, struct revision_pair n,
     return err;
 }
 
-int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, struct time_search *known,
-                           raft_index *out)
+enum err kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms,
+                                struct time_search *known, raft_index *out)
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
     struct walk w = walk_of(t, budget);
     struct revision_pair n = {};
-    int err = find_before(&w, metadata->store_revision + 1, &n.earlier);
+    enum err err = find_before(&w, metadata->store_revision + 1, &n.earlier);
     const bool has_later_change = n.earlier.time_ms > time_ms;
     raft_index found = n.earlier.revision;
 
@@ -82,13 +82,13 @@ int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_
     return 0;
 }
 
-int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out)
+enum err kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out)
 {
     const struct walk w = walk_of(t, NULL);
     struct history_row row;
     raft_index last_old = 0;
     bool is_followed = false; /* by a revision with the very next number */
-    int err = kv_compact_find_revision(w.rows, w.first, &row);
+    enum err err = kv_compact_find_revision(w.rows, w.first, &row);
 
     while (err == 0) {
         const bool is_old = row.origin.time_ms + age.max_ms <= age.now_ms;

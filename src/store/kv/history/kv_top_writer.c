@@ -22,13 +22,13 @@ static void copy_name(struct history_name *to, struct view from)
         memcpy(to->bytes, from.data, to->size);
 }
 
-static int take_sample(struct kv_read_txn *t, unsigned which, struct sample *out)
+static enum err take_sample(struct kv_read_txn *t, unsigned which, struct sample *out)
 {
     const uint64_t bytes_after = kv_read_txn_metadata(t)->kept.bytes * which / KV_TOP_WRITER_SAMPLES;
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
     struct history_revision revision;
     struct history_row row;
-    int err = kv_history_overhang(t, bytes_after, &revision);
+    enum err err = kv_history_overhang(t, bytes_after, &revision);
 
     if (err == 0)
         err = kv_compact_find_revision(rows, revision.revision, &row);
@@ -100,10 +100,10 @@ static void choose(const struct sample *all, struct history_top_writer *out)
     out->percent = 100 * max / KV_TOP_WRITER_SAMPLES;
 }
 
-int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out)
+enum err kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out)
 {
     struct sample *all = xcalloc(KV_TOP_WRITER_SAMPLES, sizeof *all);
-    int err = 0;
+    enum err err = 0;
 
     for (unsigned i = 0; err == 0 && i < KV_TOP_WRITER_SAMPLES; i++)
         err = take_sample(t, i, &all[i]);

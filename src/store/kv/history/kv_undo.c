@@ -128,15 +128,15 @@ static void note_turn(const void *, const struct kv_walk *w, const struct histor
 }
 
 /* These two are for the key of the row in hand. */
-static int ask(struct undoing *u, struct kv_lookup *q, struct key_note *out)
+static enum err ask(struct undoing *u, struct kv_lookup *q, struct key_note *out)
 {
     return kv_lookup_get(q, &u->before_row, u->place, bytes_view(&u->key), out);
 }
 
-static int is_marked(struct undoing *u, struct kv_lookup *q, bool *out)
+static enum err is_marked(struct undoing *u, struct kv_lookup *q, bool *out)
 {
     struct key_note note;
-    const int err = ask(u, q, &note);
+    const enum err err = ask(u, q, &note);
 
     if (err == 0)
         *out = note.is_marked;
@@ -144,10 +144,10 @@ static int is_marked(struct undoing *u, struct kv_lookup *q, bool *out)
 }
 
 /* A key that is absent has no revision, so only the rows tell whether it has changed. */
-static int has_changed(struct undoing *u, const struct record *now, bool *out)
+static enum err has_changed(struct undoing *u, const struct record *now, bool *out)
 {
     const raft_index since = unchanged_since(u->undo);
-    int err = 0;
+    enum err err = 0;
 
     *out = false;
     if (BROKEN(UNDO_OVER_CHANGES))
@@ -226,10 +226,10 @@ static void tell(struct undoing *u, enum undo_action action, const struct undone
 
 /* A skipped key is listed, too: it was not as it is to become. So is each key of a revision, since
  * none of them may change. */
-static int plan_key(struct undoing *u, const struct undone_key *k)
+static enum err plan_key(struct undoing *u, const struct undone_key *k)
 {
     bool changed = false;
-    const int err = has_changed(u, &k->now, &changed);
+    const enum err err = has_changed(u, &k->now, &changed);
 
     if (err != 0)
         return err;
@@ -248,7 +248,7 @@ static int plan_key(struct undoing *u, const struct undone_key *k)
     return 0;
 }
 
-static int change_key(struct undoing *u, const struct undone_key *k)
+static enum err change_key(struct undoing *u, const struct undone_key *k)
 {
     if (is_as_then(k))
         return 0;
@@ -257,9 +257,9 @@ static int change_key(struct undoing *u, const struct undone_key *k)
     return kv_applying_set(u->applying, &k->now, (struct record){.key = k->key, .value = k->then.value});
 }
 
-static int find_now(struct undoing *u, struct record *out)
+static enum err find_now(struct undoing *u, struct record *out)
 {
-    const int err = u->tables->find(u->tables->context, bytes_view(&u->key), KV_FIND_VERIFIED, out);
+    const enum err err = u->tables->find(u->tables->context, bytes_view(&u->key), KV_FIND_VERIFIED, out);
 
     if (err == ERR_NOT_FOUND)
         *out = (struct record){};
@@ -267,10 +267,10 @@ static int find_now(struct undoing *u, struct record *out)
 }
 
 /* Makes the key as it was before the row in hand, whose old record that is. */
-static int undo_row(struct undoing *u, struct history_old old)
+static enum err undo_row(struct undoing *u, struct history_old old)
 {
     struct undone_key k = {.key = bytes_view(&u->key)};
-    int err = kv_rows_old(&u->tables->rows, k.key, old, &u->then_buffer, &k.then);
+    enum err err = kv_rows_old(&u->tables->rows, k.key, old, &u->then_buffer, &k.then);
 
     if (err == 0)
         err = find_now(u, &k.now);
@@ -290,11 +290,11 @@ static int undo_row(struct undoing *u, struct history_old old)
 
 /* A key that did not exist then may have been created and deleted many times since, so only the row
  * that has created its live record counts. */
-static int undo_creation(struct undoing *u, struct history_old old)
+static enum err undo_creation(struct undoing *u, struct history_old old)
 {
     struct record now;
     bool existed = false;
-    int err = find_now(u, &now);
+    enum err err = find_now(u, &now);
 
     if (err != 0 || now.created != u->place.revision)
         return err;
@@ -306,10 +306,10 @@ static int undo_creation(struct undoing *u, struct history_old old)
 
 /* Only the user's last turn is undone, and only if it is the key's last. So no change of another
  * user is lost. */
-static int undo_turn(struct undoing *u, struct history_old old)
+static enum err undo_turn(struct undoing *u, struct history_old old)
 {
     struct key_note turn;
-    const int err = ask(u, &u->last_turn, &turn);
+    const enum err err = ask(u, &u->last_turn, &turn);
 
     if (err != 0 || turn.revision != u->place.revision)
         return err;
@@ -320,10 +320,10 @@ static int undo_turn(struct undoing *u, struct history_old old)
 }
 
 /* The row's key is copied, since other rows are found and appended meanwhile. */
-static int inspect_row(struct undoing *u, const struct history_row *row)
+static enum err inspect_row(struct undoing *u, const struct history_row *row)
 {
     bool is_listed = false;
-    int err = 0;
+    enum err err = 0;
 
     u->place = row->position;
     bytes_reset(&u->key);
@@ -397,9 +397,9 @@ static void end_lookups(struct undoing *u)
 
 /* It follows the rows, not the order of keys. So its work grows with the changes, however many keys
  * a prefix has, and nothing has to be sorted. */
-static int undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
+static enum err undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
 {
-    int err = 0;
+    enum err err = 0;
 
     u->walk = walk;
     if (walk.kind == WALK_OF_KEYS && is_of_one_user(u->undo))
@@ -418,10 +418,10 @@ static int undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int undo_keys(struct undoing *u)
+static enum err undo_keys(struct undoing *u)
 {
     const struct undo *undo = u->undo;
-    int err = 0;
+    enum err err = 0;
 
     if (undo->planned == 0)
         return undo_rows(u, whole_walk(u), undo->revision);
@@ -431,10 +431,10 @@ static int undo_keys(struct undoing *u)
     return undo_rows(u, walk_after(u, undo->planned), undo->planned);
 }
 
-static int run_pass(struct undoing *u)
+static enum err run_pass(struct undoing *u)
 {
     const struct undo *undo = u->undo;
-    int err = 0;
+    enum err err = 0;
 
     history_filter_init(
         &u->filter,
@@ -463,10 +463,10 @@ static bool is_compacted(const struct metadata *m, const struct undo *undo)
     return !metadata_can_read(m, undo->revision) || (undo->seen != 0 && !metadata_can_follow(m, undo->seen));
 }
 
-int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
+enum err kv_undo_apply(struct kv_applying *a, const struct undo *undo)
 {
     struct undoing first = {.tables = a->tables, .undo = undo, .metadata = *a->metadata};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
     if (is_in_future(a->metadata, undo))
@@ -492,8 +492,8 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
     return run_pass(&(struct undoing){.tables = a->tables, .undo = undo, .metadata = first.metadata, .applying = a});
 }
 
-int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
-                         void *context, struct bytes *runs, struct undo_plan *out)
+enum err kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo,
+                              undo_visitor *visit, void *context, struct bytes *runs, struct undo_plan *out)
 {
     struct undoing u = {.tables = kv_read_txn_tables(t, budget),
                         .undo = undo,
@@ -501,7 +501,7 @@ int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const str
                         .visit = visit,
                         .context = context,
                         .runs.out = runs};
-    int err = 0;
+    enum err err = 0;
 
     CHECK(metadata_has_history(&u.metadata));
     CHECK(undo->planned == 0);

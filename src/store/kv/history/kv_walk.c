@@ -5,9 +5,9 @@
 
 /* ---- walks ---- */
 
-static int take_any(struct kv_walk *w, struct history_row *out)
+static enum err take_any(struct kv_walk *w, struct history_row *out)
 {
-    const int err = kv_rows_take(w->rows, &w->next, out);
+    const enum err err = kv_rows_take(w->rows, &w->next, out);
 
     if (err != 0)
         return err;
@@ -21,7 +21,7 @@ static int take_any(struct kv_walk *w, struct history_row *out)
 
 /* It never goes back, whatever an entry lists: rows below the compact revision differ between
  * members. */
-static int take_listed(struct kv_walk *w, struct history_row *out)
+static enum err take_listed(struct kv_walk *w, struct history_row *out)
 {
     if (w->run.count == 0) {
         if (!row_runs_take(&w->runs, &w->run))
@@ -40,9 +40,9 @@ static bool is_chosen(const struct kv_walk *w, const struct history_row *row)
     return history_filter_has_key(w->filter, row->key);
 }
 
-int kv_walk_take(struct kv_walk *w, struct history_row *out)
+enum err kv_walk_take(struct kv_walk *w, struct history_row *out)
 {
-    int err = 0;
+    enum err err = 0;
 
     if (w->kind == WALK_OF_RUNS)
         return take_listed(w, out);
@@ -58,13 +58,13 @@ static const struct history_position end_of_all = {UINT64_MAX, 0};
 
 /* Moves the evidence on to the first row that says anything. ERR_NOT_FOUND: none does, which is the
  * usual case. */
-static int pass_silent_rows(struct kv_lookup *q)
+static enum err pass_silent_rows(struct kv_lookup *q)
 {
     for (;;) {
         struct kv_walk w = q->evidence;
         struct key_note note = {};
         struct history_row row;
-        const int err = kv_walk_take(&w, &row);
+        const enum err err = kv_walk_take(&w, &row);
 
         if (err != 0)
             return err;
@@ -75,11 +75,11 @@ static int pass_silent_rows(struct kv_lookup *q)
     }
 }
 
-static int open_window(struct kv_lookup *q, struct kv_walk w)
+static enum err open_window(struct kv_lookup *q, struct kv_walk w)
 {
     while (q->notes.count < KV_LOOKUP_KEYS_MAX) {
         struct history_row row;
-        const int err = kv_walk_take(&w, &row);
+        const enum err err = kv_walk_take(&w, &row);
 
         if (err != 0)
             return err == ERR_NOT_FOUND ? 0 : err;
@@ -89,11 +89,11 @@ static int open_window(struct kv_lookup *q, struct kv_walk w)
     return 0;
 }
 
-static int read_evidence(struct kv_lookup *q)
+static enum err read_evidence(struct kv_lookup *q)
 {
     struct kv_walk w = q->evidence;
     struct history_row row;
-    int err = 0;
+    enum err err = 0;
 
     while ((err = kv_walk_take(&w, &row)) == 0) {
         struct key_note *note = key_notes_find(&q->notes, row.key);
@@ -104,9 +104,9 @@ static int read_evidence(struct kv_lookup *q)
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int fill_window(struct kv_lookup *q, const struct kv_walk *from)
+static enum err fill_window(struct kv_lookup *q, const struct kv_walk *from)
 {
-    int err = pass_silent_rows(q);
+    enum err err = pass_silent_rows(q);
 
     key_notes_clear(&q->notes);
     q->window_end = end_of_all;
@@ -117,10 +117,10 @@ static int fill_window(struct kv_lookup *q, const struct kv_walk *from)
     return err == 0 ? read_evidence(q) : err;
 }
 
-int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position, struct view key,
-                  struct key_note *out)
+enum err kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position,
+                       struct view key, struct key_note *out)
 {
-    const int err = history_position_compare(position, q->window_end) < 0 ? 0 : fill_window(q, from);
+    const enum err err = history_position_compare(position, q->window_end) < 0 ? 0 : fill_window(q, from);
     const struct key_note *note = NULL;
 
     if (err != 0)

@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "store/kv/history/key_notes.h"
 #include "store/kv/kv_tables.h"
 #include "wire/history_filter.h"
@@ -35,7 +36,7 @@ struct kv_walk {
 };
 
 /* Reads the next selected row. Returns ERR_NOT_FOUND at the end. */
-int kv_walk_take(struct kv_walk *w, struct history_row *out);
+enum err kv_walk_take(struct kv_walk *w, struct history_row *out);
 
 /* A lookup of information about keys, for example whether another user has changed a key. The keys
  * come from the caller's own kv_walk, called the "main scan". The result for a key is a struct
@@ -58,8 +59,8 @@ struct kv_lookup {
  * just before the row, and `position` and `key` are those of the row. Later calls must be for the
  * same row or for later rows. The call may read other rows, which invalidates the views in any row
  * that was read before. */
-int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position, struct view key,
-                  struct key_note *out);
+enum err kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position,
+                       struct view key, struct key_note *out);
 void kv_lookup_clear(struct kv_lookup *q);
 
 #endif

@@ -148,7 +148,7 @@ static void add_update(struct merging *m, struct slice *slice, const struct key_
 }
 
 /* Reads the record to merge for the key at the cursor. Returns ERR_NOT_FOUND if there is none. */
-static int find_mergeable(const struct merging *m, struct queue_cursor *c, struct queued *out)
+static enum err find_mergeable(const struct merging *m, struct queue_cursor *c, struct queued *out)
 {
     if (m->is_disk_full && !c->at.has_row) /* a creation */
         return ERR_NOT_FOUND;
@@ -158,10 +158,10 @@ static int find_mergeable(const struct merging *m, struct queue_cursor *c, struc
 /* Fills the slice from the sweep's key on, and wraps around at the table's end. Returns
  * ERR_NOT_FOUND if the sweep has ended, after m->search keys without an update or at a corrupt
  * row. */
-static int collect_slice(struct merging *m, struct slice *slice)
+static enum err collect_slice(struct merging *m, struct slice *slice)
 {
     struct queue_cursor *c = &m->store->open.keys;
-    int err = queue_cursor_seek(c, view_of(m->progress->key, m->progress->key_size), QUEUE_WITH_DELETED);
+    enum err err = queue_cursor_seek(c, view_of(m->progress->key, m->progress->key_size), QUEUE_WITH_DELETED);
 
     for (; err == 0; err = queue_cursor_step(c)) {
         struct queued update;
@@ -187,10 +187,10 @@ static int collect_slice(struct merging *m, struct slice *slice)
 }
 
 /* Values are copied with their stored hashes, so that corruption stays corruption. */
-static int put_row(struct key_cursor *c, const struct slice_record *r)
+static enum err put_row(struct key_cursor *c, const struct slice_record *r)
 {
     uint8_t *space = NULL;
-    const int err = key_cursor_put(c, r->key, r->value.size, &space);
+    const enum err err = key_cursor_put(c, r->key, r->value.size, &space);
 
     if (err == ERR_NOT_FOUND)
         return ERR_CORRUPT;
@@ -200,9 +200,9 @@ static int put_row(struct key_cursor *c, const struct slice_record *r)
     return 0;
 }
 
-static int delete_row(struct key_cursor *c, struct view key)
+static enum err delete_row(struct key_cursor *c, struct view key)
 {
-    const int err = key_cursor_find(c, key);
+    const enum err err = key_cursor_find(c, key);
 
     if (err == ERR_NOT_FOUND) /* the sweep has just seen the row */
         return ERR_CORRUPT;
@@ -211,10 +211,10 @@ static int delete_row(struct key_cursor *c, struct view key)
     return key_cursor_delete(c);
 }
 
-static int write_slice(struct kv_store *s, const struct slice *slice)
+static enum err write_slice(struct kv_store *s, const struct slice *slice)
 {
     struct view rest = view_of(slice->records.data, slice->size);
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0 && rest.size > 0) {
         const struct slice_record r = take_from_slice(&rest);
@@ -230,10 +230,10 @@ static int write_slice(struct kv_store *s, const struct slice *slice)
     return err;
 }
 
-static int merge_slice(struct merging *m, struct bytes *buffer)
+static enum err merge_slice(struct merging *m, struct bytes *buffer)
 {
     struct slice slice = {.records = *buffer};
-    int err = collect_slice(m, &slice);
+    enum err err = collect_slice(m, &slice);
 
     pay(&m->progress->debt, kv_queue_weight(0, 1)); /* so that even empty slices come to an end */
     if (err == ERR_NOT_FOUND)
@@ -248,7 +248,7 @@ static int merge_slice(struct merging *m, struct bytes *buffer)
 /* ---- the beginning of the queue ---- */
 
 /* Returns ERR_NOT_FOUND if the record is obsolete, and then removes it from the index. */
-static int check_current(struct queue_cursor *c, const struct queued *r)
+static enum err check_current(struct queue_cursor *c, const struct queued *r)
 {
     struct queue_item newest;
     struct queued current;
@@ -257,7 +257,7 @@ static int check_current(struct queue_cursor *c, const struct queued *r)
         return ERR_NOT_FOUND;
     if (newest.position != (uint32_t)r->position)
         return ERR_NOT_FOUND;
-    int err = queue_cursor_find(c, r->key);
+    enum err err = queue_cursor_find(c, r->key);
     if (err == 0 || err == ERR_NOT_FOUND)
         err = queue_find_current(c->queue, &c->at, &current);
     if (err == ERR_NOT_FOUND)
@@ -265,14 +265,14 @@ static int check_current(struct queue_cursor *c, const struct queued *r)
     return err;
 }
 
-static int requeue(struct merging *m, const struct queued *creation, struct bytes *buffer)
+static enum err requeue(struct merging *m, const struct queued *creation, struct bytes *buffer)
 {
     CHECK(buffer->size == 0);
     bytes_append(buffer, creation->key.data, creation->key.size); /* the append may move them */
     bytes_append(buffer, creation->value.mv_data, creation->value.mv_size);
     const struct view key = view_of(buffer->data, creation->key.size);
     const struct view value = view_of(key.data + key.size, buffer->size - key.size);
-    const int err = queue_append(&m->store->open.queue, key, creation->effect, value, view_of_text(""));
+    const enum err err = queue_append(&m->store->open.queue, key, creation->effect, value, view_of_text(""));
     pay(&m->budget, creation->size);
     bytes_reset(buffer);
     return err;
@@ -280,12 +280,12 @@ static int requeue(struct merging *m, const struct queued *creation, struct byte
 
 /* Drops obsolete records from the beginning of the queue, while m->droppable lasts. Finds the first
  * current record, or returns ERR_NOT_FOUND. */
-static int drop_obsolete(struct merging *m, struct queued *oldest)
+static enum err drop_obsolete(struct merging *m, struct queued *oldest)
 {
     struct queue *q = &m->store->open.queue;
 
     while (q->extent->count > 0 && m->droppable > 0) {
-        int err = queue_read(q, q->extent->begin, oldest);
+        enum err err = queue_read(q, q->extent->begin, oldest);
 
         if (err == 0)
             err = check_current(&m->store->open.keys, oldest);
@@ -302,10 +302,10 @@ static int drop_obsolete(struct merging *m, struct queued *oldest)
 /* ---- one commit ---- */
 
 /* Any debt that exceeds the budget is cancelled. */
-static int pay_debt(struct merging *m)
+static enum err pay_debt(struct merging *m)
 {
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0) {
         struct queued oldest;
@@ -345,7 +345,7 @@ static uint64_t budget_of(const struct kv_store *s, bool has_entries)
     return MAX(counted, KV_MERGE_COMMIT_MIN);
 }
 
-int kv_merge(struct kv_store *s)
+enum err kv_merge(struct kv_store *s)
 {
     const bool has_entries = s->open.state.applied.index > s->state.applied.index;
     const uint64_t written = kv_queue_weight(s->open.bytes, s->open.changes);
@@ -356,7 +356,7 @@ int kv_merge(struct kv_store *s)
                         .search = s->open.is_disk_tight ? 1 : KV_MERGE_SEARCH_KEYS,
                         .is_disk_full = kv_merge_budget(s) == 0};
     struct queued oldest;
-    int err = 0;
+    enum err err = 0;
 
     if (s->open.state.queue.end == s->state.queue.begin) /* it was empty, and nothing was added */
         return 0;

@@ -104,7 +104,7 @@ static void count(struct queue_totals *totals, struct view key, size_t value_siz
     totals->bytes += QUEUE_RECORD_HEAD + key.size + value_size;
 }
 
-static int queue_put(struct kv_store *s, const struct record *r)
+static enum err queue_put(struct kv_store *s, const struct record *r)
 {
     const uint64_t hash = content_record_hash(r);
     struct queue_effect effect = {.kind = QUEUE_CREATION};
@@ -122,7 +122,7 @@ static int queue_put(struct kv_store *s, const struct record *r)
 /* The keys from a given key on, or those before it. */
 enum side { SIDE_FROM, SIDE_BEFORE };
 
-static int seek_nearest(struct queue_cursor *c, struct view key, enum side side)
+static enum err seek_nearest(struct queue_cursor *c, struct view key, enum side side)
 {
     if (side == SIDE_BEFORE)
         return queue_cursor_seek_before(c, key, QUEUE_WITH_DELETED);
@@ -133,7 +133,7 @@ static int seek_nearest(struct queue_cursor *c, struct view key, enum side side)
 static unsigned count_deleted(struct queue_cursor *c, struct view key, enum side side)
 {
     unsigned found = 0;
-    int err = seek_nearest(c, key, side);
+    enum err err = seek_nearest(c, key, side);
 
     while (err == 0 && !key_exists(&c->at)) {
         found++;
@@ -145,9 +145,9 @@ static unsigned count_deleted(struct queue_cursor *c, struct view key, enum side
 }
 
 /* A corrupt neighbour ends the run without an error, because the entry does not depend on it. */
-static int merge_deleted(struct queue_cursor *c, struct view key, enum side side)
+static enum err merge_deleted(struct queue_cursor *c, struct view key, enum side side)
 {
-    int err = 0;
+    enum err err = 0;
 
     while (err == 0) {
         if (seek_nearest(c, key, side) != 0)
@@ -163,19 +163,19 @@ static int merge_deleted(struct queue_cursor *c, struct view key, enum side side
 }
 
 /* Merges the queued deletions around `key`. Their rows share pages, and scans would skip them. */
-static int merge_deleted_around(struct queue_cursor *c, struct view key)
+static enum err merge_deleted_around(struct queue_cursor *c, struct view key)
 {
-    const int err = merge_deleted(c, key, SIDE_FROM);
+    const enum err err = merge_deleted(c, key, SIDE_FROM);
 
     return err == 0 ? merge_deleted(c, key, SIDE_BEFORE) : err;
 }
 
-static int append_without_value(struct queue *q, struct view key, struct queue_effect effect)
+static enum err append_without_value(struct queue *q, struct view key, struct queue_effect effect)
 {
     return queue_append(q, key, effect, view_of_text(""), view_of_text(""));
 }
 
-static int queue_deletion(struct kv_store *s, struct view key)
+static enum err queue_deletion(struct kv_store *s, struct view key)
 {
     struct queue_cursor *c = &s->open.keys;
     struct queue_effect effect = {.kind = QUEUE_CANCELLATION};
@@ -184,7 +184,7 @@ static int queue_deletion(struct kv_store *s, struct view key)
         effect = (struct queue_effect){.kind = QUEUE_DELETION, .base.revision = s->open.base.revision};
         count(&s->open.state.queue.deleted, key, c->at.row.mv_size);
     }
-    const int err = append_without_value(c->queue, key, effect);
+    const enum err err = append_without_value(c->queue, key, effect);
     if (err != 0)
         return err;
     unsigned run = count_deleted(c, key, SIDE_FROM);
@@ -194,9 +194,9 @@ static int queue_deletion(struct kv_store *s, struct view key)
 
 /* Also merges the queued deletions next to the key. Otherwise their rows would remain in pages that
  * kv_cost.c expects a range deletion to free, and two runs of them could join and violate Q8. */
-static int delete_directly(struct queue_cursor *c, struct view key)
+static enum err delete_directly(struct queue_cursor *c, struct view key)
 {
-    int err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
+    enum err err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
 
     if (err == 0 && key_has_creation(&c->at))
         err = append_without_value(c->queue, key, (struct queue_effect){.kind = QUEUE_CANCELLATION});
@@ -205,7 +205,7 @@ static int delete_directly(struct queue_cursor *c, struct view key)
     return err;
 }
 
-int kv_queue_write(struct kv_store *s, const struct key_change *change)
+enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
 {
     const struct record *r = &change->record;
     struct queue_cursor *c = &s->open.keys;

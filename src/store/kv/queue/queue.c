@@ -66,7 +66,7 @@ static uint64_t end_of_piece(const MDB_val *key)
     return be64toh(big_endian);
 }
 
-static int open_cursor(struct queue *q)
+static enum err open_cursor(struct queue *q)
 {
     if (q->pieces != NULL)
         return 0;
@@ -88,11 +88,11 @@ static bool is_held(const struct queue *q, uint64_t position)
 }
 
 /* Finds the stored piece that has the position, and the position at which that piece ends. */
-static int find_piece(struct queue *q, uint64_t position, MDB_val *piece, uint64_t *end)
+static enum err find_piece(struct queue *q, uint64_t position, MDB_val *piece, uint64_t *end)
 {
     uint64_t after = htobe64(position + 1);
     MDB_val key = {sizeof after, &after};
-    int err = open_cursor(q);
+    enum err err = open_cursor(q);
 
     if (err == 0)
         err = env_error(q->env, mdb_cursor_get(q->pieces, &key, piece, MDB_SET_RANGE));
@@ -105,13 +105,13 @@ static int find_piece(struct queue *q, uint64_t position, MDB_val *piece, uint64
 }
 
 /* Sets *rest to the bytes from the position to the end of its piece. */
-static int locate(struct queue *q, uint64_t position, struct view *rest)
+static enum err locate(struct queue *q, uint64_t position, struct view *rest)
 {
     MDB_val piece = env_val(bytes_view(&q->held));
     uint64_t end = q->extent->end;
 
     if (!is_held(q, position)) {
-        const int err = find_piece(q, position, &piece, &end);
+        const enum err err = find_piece(q, position, &piece, &end);
 
         if (err != 0)
             return err;
@@ -127,10 +127,10 @@ static int locate(struct queue *q, uint64_t position, struct view *rest)
     return 0;
 }
 
-int queue_read(struct queue *q, uint64_t position, struct queued *out)
+enum err queue_read(struct queue *q, uint64_t position, struct queued *out)
 {
     struct view rest;
-    const int err = locate(q, position, &rest);
+    const enum err err = locate(q, position, &rest);
 
     if (err != 0)
         return err;
@@ -180,7 +180,7 @@ struct key_state queue_look_up(const struct queue *q, struct view key, const MDB
     return k;
 }
 
-static int read_indexed(struct queue *q, const struct key_state *k, struct queued *out)
+static enum err read_indexed(struct queue *q, const struct key_state *k, struct queued *out)
 {
     CHECK(k->has_item);
     /* The item has only the low bits of the position, so the subtraction may wrap around. */
@@ -192,11 +192,11 @@ static int read_indexed(struct queue *q, const struct key_state *k, struct queue
 /* A flipped bit must not make an obsolete update current, so the hash identifies the base. The
  * revisions are compared as well, because a client could construct a value with the same hash. If a
  * flipped bit hides a current record, the reader gets the corrupt base, and notices that. */
-static int find_update(struct queue *q, const struct key_state *k, struct queued *out)
+static enum err find_update(struct queue *q, const struct key_state *k, struct queued *out)
 {
     struct record base, update;
     uint64_t base_hash = 0, update_hash = 0;
-    int err = kv_record_head(k->key, &k->row, &base, &base_hash);
+    enum err err = kv_record_head(k->key, &k->row, &base, &base_hash);
 
     if (err != 0)
         return err;
@@ -215,7 +215,7 @@ static int find_update(struct queue *q, const struct key_state *k, struct queued
     return ERR_NOT_FOUND;
 }
 
-int queue_find_current(struct queue *q, const struct key_state *k, struct queued *out)
+enum err queue_find_current(struct queue *q, const struct key_state *k, struct queued *out)
 {
     if (k->presence == PRESENCE_CREATED || k->presence == PRESENCE_DELETED)
         return read_indexed(q, k, out);
@@ -226,7 +226,7 @@ int queue_find_current(struct queue *q, const struct key_state *k, struct queued
     return find_update(q, k, out);
 }
 
-int queue_value(struct queue *q, struct key_state *k, MDB_val *value)
+enum err queue_value(struct queue *q, struct key_state *k, MDB_val *value)
 {
     struct queued current;
 
@@ -234,7 +234,7 @@ int queue_value(struct queue *q, struct key_state *k, MDB_val *value)
         return ERR_NOT_FOUND;
     if (k->has_row && !queue_is_in_file(q, &k->row))
         return ERR_CORRUPT;
-    const int err = queue_find_current(q, k, &current);
+    const enum err err = queue_find_current(q, k, &current);
     if (err != 0) {
         *value = k->row;
         return err == ERR_NOT_FOUND ? 0 : err;
@@ -245,9 +245,9 @@ int queue_value(struct queue *q, struct key_state *k, MDB_val *value)
     return 0;
 }
 
-int queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys)
+enum err queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys)
 {
-    const int err = key_table_count(table, keys);
+    const enum err err = key_table_count(table, keys);
 
     if (err == 0 && q->index != NULL)
         *keys += q->extent->created.keys - q->extent->deleted.keys;
@@ -260,14 +260,14 @@ static void index_record(struct queue *q, struct view key, struct queue_item ite
     queue_index_set(q->index, key, item.effect.kind == QUEUE_CANCELLATION ? NULL : &item);
 }
 
-static int index_records(struct queue *q)
+static enum err index_records(struct queue *q)
 {
     uint64_t position = q->extent->begin;
     uint64_t count = 0;
 
     while (position < q->extent->end && count < q->extent->count) {
         struct queued r;
-        const int err = queue_read(q, position, &r);
+        const enum err err = queue_read(q, position, &r);
 
         if (err != 0 && !is_held(q, position))
             return err;
@@ -284,11 +284,11 @@ static int index_records(struct queue *q)
     return 0;
 }
 
-int queue_build_index(struct queue *q, struct queue_versions *versions)
+enum err queue_build_index(struct queue *q, struct queue_versions *versions)
 {
     q->index = queue_versions_begin(versions);
     queue_index_clear(q->index);
-    const int err = index_records(q);
+    const enum err err = index_records(q);
     queue_versions_commit(versions);
     return err;
 }
@@ -310,7 +310,7 @@ void queue_hold_piece(struct queue *q, struct view key, struct view piece)
 
 /* ---- writing ---- */
 
-static int write_held(struct queue *q)
+static enum err write_held(struct queue *q)
 {
     uint64_t end = htobe64(q->extent->end);
     MDB_val key = {sizeof end, &end};
@@ -318,7 +318,7 @@ static int write_held(struct queue *q)
 
     if (q->held.size == 0)
         return 0;
-    const int err = open_cursor(q);
+    const enum err err = open_cursor(q);
     if (err != 0)
         return err;
     const int rc = env_put(q->env, q->pieces, &key, &piece, MDB_APPEND);
@@ -328,14 +328,14 @@ static int write_held(struct queue *q)
     return env_error(q->env, rc);
 }
 
-int queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest)
+enum err queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest)
 {
     const size_t size = KEY_AT + key.size + head.size + rest.size;
     uint8_t *bytes = NULL;
 
     CHECK(q->reader == NULL);
     if (q->held.size + size > KV_PIECE_PAGES_MAX * KV_PIECE_PAGE - q->env->file->page_header) {
-        const int err = write_held(q);
+        const enum err err = write_held(q);
 
         if (err != 0)
             return err;
@@ -374,9 +374,9 @@ void queue_clear(struct queue *q)
     queue_index_clear(q->index);
 }
 
-static int delete_passed_pieces(struct queue *q)
+static enum err delete_passed_pieces(struct queue *q)
 {
-    int err = open_cursor(q);
+    enum err err = open_cursor(q);
 
     while (err == 0) {
         MDB_val key, piece;
@@ -389,9 +389,9 @@ static int delete_passed_pieces(struct queue *q)
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-int queue_finish(struct queue *q)
+enum err queue_finish(struct queue *q)
 {
-    const int err = write_held(q);
+    const enum err err = write_held(q);
 
     return err == 0 ? delete_passed_pieces(q) : err;
 }

@@ -37,6 +37,7 @@
 #ifndef STORE_KV_QUEUE_QUEUE_H
 #define STORE_KV_QUEUE_QUEUE_H
 
+#include "base/err.h"
 #include "store/kv/key_table.h"
 #include "store/kv/queue/queue_index.h"
 #include "store/lmdb/env.h"
@@ -114,19 +115,19 @@ static inline bool queue_is_in_file(const struct queue *q, const MDB_val *data)
 /* ---- reading. Views are valid until the next write or the end of the transaction ---- */
 
 /* Reads the record at a position. Returns ERR_CORRUPT unless everything but its value verifies. */
-int queue_read(struct queue *q, uint64_t position, struct queued *out);
+enum err queue_read(struct queue *q, uint64_t position, struct queued *out);
 enum presence queue_presence(const struct queue *q, const struct key_state *k);
 /* `row` is NULL if the table lacks the key. */
 struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row);
 /* Reads the key's current record. Returns ERR_NOT_FOUND if the table is up to date. */
-int queue_find_current(struct queue *q, const struct key_state *k, struct queued *out);
+enum err queue_find_current(struct queue *q, const struct key_state *k, struct queued *out);
 /* Sets *value to the key's stored value, or returns ERR_NOT_FOUND. It may repoint k->key. */
-int queue_value(struct queue *q, struct key_state *k, MDB_val *value);
-int queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys);
+enum err queue_value(struct queue *q, struct key_state *k, MDB_val *value);
+enum err queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys);
 
 /* Reads all records into a new version, and sets q->index to it. After ERR_CORRUPT it has the
  * intact records that precede the corruption, and also the later ones if they are in q->held. */
-int queue_build_index(struct queue *q, struct queue_versions *versions);
+enum err queue_build_index(struct queue *q, struct queue_versions *versions);
 /* Copies a row of the queue's table to its place in q->held, which must span the whole extent. It
  * ignores a row that does not belong there. This is for salvaging a corrupt store. */
 void queue_hold_piece(struct queue *q, struct view key, struct view piece);
@@ -134,13 +135,13 @@ void queue_hold_piece(struct queue *q, struct view key, struct view piece);
 /* ---- writing ---- */
 
 /* Appends a record whose value is `head` and `rest`. Its revision must exceed that of its base. */
-int queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest);
+enum err queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest);
 /* Takes a key out of the extent's totals, when its current record becomes obsolete. `value_size` is
  * that of its creation or hidden row. */
 void queue_uncount(struct queue *q, const struct key_state *k, size_t value_size);
 void queue_clear(struct queue *q);
 /* Writes the held records to LMDB, and deletes the rows that precede the queue's beginning. Call it
  * before the transaction commits. */
-int queue_finish(struct queue *q);
+enum err queue_finish(struct queue *q);
 
 #endif

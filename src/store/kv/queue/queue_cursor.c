@@ -22,7 +22,7 @@ static void advance(struct queue_cursor *c)
 }
 
 /* A row with a corrupt key lets index items overtake later rows, which a reader would miss. */
-static int verify_next_row(struct queue_cursor *c)
+static enum err verify_next_row(struct queue_cursor *c)
 {
     const MDB_val *row = &c->rows->value;
     struct record r;
@@ -68,7 +68,7 @@ static void skip_obsolete_items(struct queue_cursor *c)
     }
 }
 
-static int settle(struct queue_cursor *c)
+static enum err settle(struct queue_cursor *c)
 {
     unsigned obsolete = 0;
 
@@ -100,7 +100,7 @@ static int settle(struct queue_cursor *c)
     return ERR_NOT_FOUND;
 }
 
-static int start(struct queue_cursor *c, int row_err)
+static enum err start(struct queue_cursor *c, enum err row_err)
 {
     c->row_err = row_err;
     c->is_row_verified = false;
@@ -108,7 +108,7 @@ static int start(struct queue_cursor *c, int row_err)
     return settle(c);
 }
 
-int queue_cursor_find(struct queue_cursor *c, struct view key)
+enum err queue_cursor_find(struct queue_cursor *c, struct view key)
 {
     c->row_err = key_cursor_find(c->rows, key);
     if (c->row_err == 0)
@@ -120,7 +120,7 @@ int queue_cursor_find(struct queue_cursor *c, struct view key)
     return key_exists(&c->at) ? 0 : ERR_NOT_FOUND;
 }
 
-int queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops stops)
+enum err queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops stops)
 {
     c->stops = stops;
     c->is_backward = false;
@@ -128,7 +128,7 @@ int queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops
     return start(c, key_cursor_seek(c->rows, from));
 }
 
-int queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops)
+enum err queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops)
 {
     c->stops = stops;
     c->is_backward = true;
@@ -136,16 +136,16 @@ int queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue
     return start(c, key_cursor_seek_before(c->rows, end));
 }
 
-int queue_cursor_step(struct queue_cursor *c)
+enum err queue_cursor_step(struct queue_cursor *c)
 {
     advance(c);
     return settle(c);
 }
 
-int queue_cursor_value(struct queue_cursor *c, MDB_val *value)
+enum err queue_cursor_value(struct queue_cursor *c, MDB_val *value)
 {
     if (!c->at.has_row) {
-        const int err = verify_next_row(c);
+        const enum err err = verify_next_row(c);
 
         if (err != 0)
             return err;

@@ -3,6 +3,7 @@
 #ifndef STORE_KV_QUEUE_QUEUE_CURSOR_H
 #define STORE_KV_QUEUE_QUEUE_CURSOR_H
 
+#include "base/err.h"
 #include "store/kv/queue/queue.h"
 
 /* The keys at which a seek and the following steps stop. */
@@ -21,19 +22,19 @@ struct queue_cursor {
     /* For queue_cursor.c: */
     enum queue_stops stops;
     bool is_backward;
-    int row_err; /* the result of the last move of `rows` */
+    enum err row_err; /* the result of the last move of `rows` */
     /* The cursor reads one index item ahead, into at.item. That item may belong to a later key. */
     bool has_item; /* false at the end of the index */
     struct bytes item_key;
     struct queue_iterator items; /* just past that item */
 };
 
-int queue_cursor_find(struct queue_cursor *c, struct view key); /* it always sets c->at */
-int queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops stops);
-int queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops);
-int queue_cursor_step(struct queue_cursor *c);
+enum err queue_cursor_find(struct queue_cursor *c, struct view key); /* it always sets c->at */
+enum err queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops stops);
+enum err queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops);
+enum err queue_cursor_step(struct queue_cursor *c);
 /* Reads the current value, as queue_value does. */
-int queue_cursor_value(struct queue_cursor *c, MDB_val *value);
+enum err queue_cursor_value(struct queue_cursor *c, MDB_val *value);
 void queue_cursor_close(struct queue_cursor *c);
 
 #endif
