@@ -44,7 +44,7 @@ static void append_subject(struct bytes *line, const struct ended_request *reque
 
 static void log_request(enum log_level level, const char *event, const struct ended_request *request)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&line, "call=%s", request->type->name);
     append_times(&line, request);
@@ -52,7 +52,6 @@ static void log_request(enum log_level level, const char *event, const struct en
     append_outcome(&line, request);
     append_subject(&line, request);
     log_at(level, "%s: %.*s", event, (int)line.size, (const char *)line.data);
-    bytes_clear(&line);
 }
 
 /* A disk that hangs makes all requests slow. So their lines are limited. */
@@ -79,7 +78,7 @@ static void log_access(const char *event, const struct ended_request *request)
     const struct request_notes *notes = request->notes;
     const struct formatted_status status = ended_request_status(request);
     const struct view path = ended_request_path(request);
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&line, "user=%s address=%s status=%s", users_log_name(request->user).text, request->address,
                  status.text[0] != '\0' ? status.text : "-");
@@ -92,7 +91,6 @@ static void log_access(const char *event, const struct ended_request *request)
     bytes_printf(&line, " method=%s path=", method_names[request->method]);
     bytes_append(&line, path.data, path.size);
     log_info("%s: %.*s", event, (int)line.size, (const char *)line.data);
-    bytes_clear(&line);
 }
 
 /* Each API has its own limit, so that a misconfigured client of one does not hide the other's. */

@@ -60,7 +60,7 @@ void response_add_no_buffering(struct http_request *r)
 
 void response_add_location(struct http_request *r, bool tls, const char *address)
 {
-    struct bytes url = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t url = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&url, "%s://%s", tls ? "https" : "http", address);
     bytes_append(&url, r->head.path.data, r->head.path.size);
@@ -68,7 +68,6 @@ void response_add_location(struct http_request *r, bool tls, const char *address
         bytes_printf(&url, "?%s", (const char *)r->head.query.data);
     bytes_append_char(&url, '\0');
     http_response_header(r, "Location", (const char *)url.data);
-    bytes_clear(&url);
 }
 
 void response_send(struct http_request *r, const struct response *a)

@@ -221,12 +221,11 @@ void accounts_put(struct accounts *all, const struct auth_record *record, struct
 
 static void put_stored(struct accounts *all, const struct auth_record *record)
 {
-    struct bytes tokens = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t tokens = {.limit = BYTES_NO_LIMIT};
 
     bytes_append(&tokens, record->token.data, record->token.size);
     bytes_append(&tokens, record->new_token.data, record->new_token.size);
     accounts_put(all, record, bytes_view(&tokens));
-    bytes_clear(&tokens);
 }
 
 static void append_account(const void *node, VISIT visit, void *array)
@@ -321,15 +320,12 @@ static const struct key_set *keys_of(const struct account *a, enum permission_ty
 static bool roles_cover_together(const struct accounts *all, const struct account *user,
                                  enum permission_type permission, struct key_extent keys)
 {
-    struct bytes extents = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t extents = {.limit = BYTES_NO_LIMIT};
     struct view roles = user->record.roles;
-    bool is_covered = false;
 
     for (const struct account *a = user; a != NULL; a = take_role(all, &roles))
         key_set_collect(keys_of(a, permission), keys, &extents);
-    is_covered = key_extents_cover(&extents, keys);
-    bytes_clear(&extents);
-    return is_covered;
+    return key_extents_cover(&extents, keys);
 }
 
 /* Permissions add up: one role may continue where another ends. One pass over the roles decides
@@ -370,7 +366,7 @@ static int compare_permissions(const void *a, const void *b)
 void accounts_list_ranges(const struct accounts *all, const struct account *user, enum permission_type permission,
                           struct bytes *list)
 {
-    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t array = {.limit = BYTES_NO_LIMIT};
     struct view roles = user->record.roles;
     const struct auth_permission *ranges = NULL;
     size_t count = 0;
@@ -384,5 +380,4 @@ void accounts_list_ranges(const struct accounts *all, const struct account *user
     for (size_t i = 0; i < count; i++)
         if (i == 0 || auth_permission_compare(&ranges[i - 1], &ranges[i]) != 0)
             auth_permissions_append(list, &ranges[i]);
-    bytes_clear(&array);
 }

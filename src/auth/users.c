@@ -94,7 +94,7 @@ static void collect_shadowed(void *names, const struct user_info *facts)
 
 static void warn_of_shadowed(struct users *users)
 {
-    struct bytes names = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t names = {.limit = BYTES_NO_LIMIT};
 
     users_visit(users, collect_shadowed, &names);
     for (struct view rest = bytes_view(&names); rest.size > 0;) {
@@ -104,7 +104,6 @@ static void warn_of_shadowed(struct users *users)
                  "removed: user=%s",
                  users_format_name(name).text);
     }
-    bytes_clear(&names);
 }
 
 enum err users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
@@ -265,7 +264,7 @@ static void append_shown_name(struct bytes *list, struct view name)
 /* With the lock. A user that the file shadows logs in with its token from the file. */
 static struct why describe_lockout(struct users *users)
 {
-    struct bytes array = {.limit = BYTES_NO_LIMIT}, names = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t array = {.limit = BYTES_NO_LIMIT}, names = {.limit = BYTES_NO_LIMIT};
     struct why message = {};
     size_t count = 0;
 
@@ -285,8 +284,6 @@ static struct why describe_lockout(struct users *users)
             "inactive users from etcd cannot log in: %.*s%s (%zu in total); remove those that are not needed, then "
             "run \"raftctl auth enable\"",
             (int)names.size, (const char *)names.data, count > LOCKOUT_NAMES_MAX ? ", ..." : "", count);
-    bytes_clear(&names);
-    bytes_clear(&array);
     return message;
 }
 
@@ -316,7 +313,7 @@ static bool can_administer(struct users *users, const struct account *a)
  * inactive. */
 static bool others_are_hidden(struct users *users, const struct account *leaving)
 {
-    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t array = {.limit = BYTES_NO_LIMIT};
     const struct account *const *accounts = NULL;
     size_t others = 0, hidden = 0;
 
@@ -328,7 +325,6 @@ static bool others_are_hidden(struct users *users, const struct account *leaving
         others++;
         hidden += is_locked_out(users, accounts[i]) || account_of_name(users, accounts[i]->record.name) != accounts[i];
     }
-    bytes_clear(&array);
     return others > 0 && hidden == others;
 }
 
@@ -684,7 +680,7 @@ static int compare_names(const void *a, const void *b)
 /* With the lock. Appends the names of all accounts as a sorted list, each once. */
 static void list_names(struct users *users, struct bytes *names)
 {
-    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t array = {.limit = BYTES_NO_LIMIT};
     const struct account *const *accounts = NULL;
     size_t count = 0;
 
@@ -700,20 +696,18 @@ static void list_names(struct users *users, struct bytes *names)
         bytes_append(names, accounts[i]->record.name.data, accounts[i]->record.name.size);
         bytes_append_char(names, '\0');
     }
-    bytes_clear(&array);
 }
 
 /* Requests get the lock between two names, since a visit of very many takes long. */
 void users_visit(struct users *users, users_visitor *visit, void *context)
 {
-    struct bytes names = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t names = {.limit = BYTES_NO_LIMIT};
 
     pthread_mutex_lock(&users->lock);
     list_names(users, &names);
     pthread_mutex_unlock(&users->lock);
     for (struct view rest = bytes_view(&names); rest.size > 0;)
         (void)users_visit_one(users, text_cut(&rest, '\0'), visit, context);
-    bytes_clear(&names);
 }
 
 static void append_file_user(void *list, const struct user_info *info)

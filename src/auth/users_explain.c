@@ -39,7 +39,7 @@ static void append_range(struct bytes *out, const char *before, const struct aut
 static void append_missing_permission(struct users *users, struct bytes *out, const struct user *u,
                                       enum permission_type permission)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
     struct auth_permission range;
     struct view rest;
 
@@ -51,7 +51,6 @@ static void append_missing_permission(struct users *users, struct bytes *out, co
         append_range(out, shown == 0 ? ", only" : ",", &range);
     if (rest.size > 0)
         bytes_append_text(out, ", and others");
-    bytes_clear(&list);
 }
 
 bool users_explain_certificate(struct users *users, const struct user *u, struct why *why)

@@ -130,7 +130,7 @@ static enum err add_permissions(const struct user *user, struct view permissions
 static void warn_of_doubt(const struct user *user, struct view permissions, struct why *why)
 {
     const struct permission_warning *doubt = permission_find_warning(permissions);
-    struct bytes field = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t field = {.limit = BYTES_NO_LIMIT};
 
     if (doubt == NULL)
         return;
@@ -138,7 +138,6 @@ static void warn_of_doubt(const struct user *user, struct view permissions, stru
     log_field_append(&field, "rights", permissions);
     log_warn("a permission has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
              certificate_format_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
-    bytes_clear(&field);
 }
 
 /* Whether the line has no more words but those of a comment. */
@@ -391,7 +390,7 @@ static void append_permission(const struct permission *g, struct bytes *roles, s
  * tokens have the same permissions, so those of the first are taken. */
 static size_t add_account(const struct permissions *p, size_t first, struct accounts *out)
 {
-    struct bytes tokens = {.limit = BYTES_NO_LIMIT}, roles = tokens, permissions = tokens;
+    bytes_auto_t tokens = {.limit = BYTES_NO_LIMIT}, roles = tokens, permissions = tokens;
     const struct permission *head = p->by_name[first];
     struct auth_record record = {.kind = AUTH_USER, .name = view_of_text(head->user.name)};
     size_t i = first;
@@ -408,9 +407,6 @@ static size_t add_account(const struct permissions *p, size_t first, struct acco
     record.roles = bytes_view(&roles);
     record.permissions = bytes_view(&permissions);
     accounts_put(out, &record, bytes_view(&tokens));
-    bytes_clear(&tokens);
-    bytes_clear(&roles);
-    bytes_clear(&permissions);
     return i;
 }
 

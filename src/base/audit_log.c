@@ -116,7 +116,7 @@ static void pause_for(unsigned ms)
 
 static void *write_batches(void *unused)
 {
-    struct bytes batch = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t batch = {.limit = BYTES_NO_LIMIT};
 
     while (take_batch(&batch)) {
         struct view lines = bytes_view(&batch);
@@ -126,7 +126,6 @@ static void *write_batches(void *unused)
         pause_for(AUDIT_BATCH_MS);
     }
     line_file_close(&file);
-    bytes_clear(&batch);
     return unused;
 }
 

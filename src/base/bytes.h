@@ -65,6 +65,10 @@ static inline void bytes_clear(struct bytes *b)
     bytes_init(b, b->limit);
 }
 
+/* The type of a local buffer that is cleared when its scope ends, like jansson's json_auto_t.
+ * Initialize it in its declaration. To give its memory away, use bytes_move. */
+#define bytes_auto_t [[gnu::cleanup(bytes_clear)]] struct bytes
+
 /* Empties the buffer and clears `overflow`, but keeps the memory. */
 static inline void bytes_reset(struct bytes *b)
 {

@@ -248,7 +248,7 @@ void logger_write(enum log_level level, const char *format, ...)
 {
     int saved_errno = errno;
     char message[LOG_MESSAGE_SIZE];
-    struct bytes line = {.limit = LOG_LINE_BYTES};
+    bytes_auto_t line = {.limit = LOG_LINE_BYTES};
     va_list args;
 
     va_start(args, format);
@@ -265,6 +265,5 @@ void logger_write(enum log_level level, const char *format, ...)
     pthread_mutex_unlock(&logger.lock);
     CHECK(!line.overflow);
     write_at_once(bytes_view(&line));
-    bytes_clear(&line);
     errno = saved_errno;
 }

@@ -24,7 +24,7 @@ static bool is_success(int status)
 static int call_member(const struct children *all, unsigned member, struct http_call call, const char *body,
                        struct why *why)
 {
-    struct bytes response = {.limit = HTTP_RESPONSE_BODY_MAX};
+    bytes_auto_t response = {.limit = HTTP_RESPONSE_BODY_MAX};
 
     call.to = (struct address){.host = "localhost", .port = (uint16_t)(all->first_port + member)};
     call.until_ms = clock_now_ms() + DEV_CALL_MS;
@@ -39,7 +39,6 @@ static int call_member(const struct children *all, unsigned member, struct http_
         why_printf(why, "%s (status %d)", message != NULL ? message : "unexpected response", status);
         json_decref(json);
     }
-    bytes_clear(&response);
     return status;
 }
 

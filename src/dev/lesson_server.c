@@ -51,7 +51,7 @@ static int send_updates(struct lesson_server *s, struct mg_connection *c)
 {
     struct observer *observer = s->children->observer;
     struct viewer *viewer = observer_add_viewer(observer);
-    struct bytes updates = {};
+    bytes_auto_t updates = {};
 
     if (viewer == NULL)
         return send_text(c, 503, "the lesson is open in too many tabs: close one");
@@ -62,7 +62,6 @@ static int send_updates(struct lesson_server *s, struct mg_connection *c)
             break;
         poll(NULL, 0, LESSON_SEND_MS);
     }
-    bytes_clear(&updates);
     observer_remove_viewer(observer, viewer);
     return status;
 }

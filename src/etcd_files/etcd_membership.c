@@ -93,7 +93,7 @@ static void describe(struct etcd_listed_member *m, struct view json)
 /* Returns false if the members bucket lacks the member. */
 static bool describe_from_bucket(struct bbolt *db, struct etcd_listed_member *m)
 {
-    struct bytes json = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t json = {.limit = BYTES_NO_LIMIT};
     struct bbolt_bucket bucket;
     struct bbolt_extent value;
 
@@ -101,7 +101,6 @@ static bool describe_from_bucket(struct bbolt *db, struct etcd_listed_member *m)
         return false;
     if (bbolt_read(db, value, &json))
         describe(m, bytes_view(&json));
-    bytes_clear(&json);
     return true;
 }
 

@@ -75,13 +75,12 @@ static bool is_full(const struct redo *r)
 
 static void clear_full(struct redo *r, uint64_t member)
 {
-    struct bytes old = bytes_move(&r->full_members);
+    bytes_auto_t old = bytes_move(&r->full_members);
 
     for (size_t at = 0; at < old.size; at += sizeof member) {
         if (memcmp(old.data + at, &member, sizeof member) != 0)
             bytes_append(&r->full_members, old.data + at, sizeof member);
     }
-    bytes_clear(&old);
 }
 
 static void raise_alarm(struct redo *r, uint64_t member, uint64_t type)

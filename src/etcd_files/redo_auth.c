@@ -78,7 +78,7 @@ static bool drop(struct named **list, struct view name)
 static bool remove_fields(struct named *n, unsigned number, bool (*matches)(struct view, struct view),
                           struct view pattern)
 {
-    struct bytes old = bytes_move(&n->message);
+    bytes_auto_t old = bytes_move(&n->message);
     struct pb_item item;
     bool removed = false;
 
@@ -88,7 +88,6 @@ static bool remove_fields(struct named *n, unsigned number, bool (*matches)(stru
         else
             bytes_append(&n->message, from.data, from.size - rest.size);
     }
-    bytes_clear(&old);
     return removed;
 }
 
@@ -163,7 +162,7 @@ static enum redo_verdict find_permission(const struct redo_auth *a, const struct
 /* Several permissions can cover a range together. */
 static enum redo_verdict check_range(const struct redo_auth *a, const struct named *user, struct auth_permission wanted)
 {
-    struct bytes uncovered = {.limit = BYTES_NO_LIMIT}; /* the first such key */
+    bytes_auto_t uncovered = {.limit = BYTES_NO_LIMIT}; /* the first such key */
     enum redo_verdict verdict = REDO_ACCEPTED;
 
     bytes_append(&uncovered, wanted.key.data, wanted.key.size);
@@ -180,7 +179,6 @@ static enum redo_verdict check_range(const struct redo_auth *a, const struct nam
             bytes_append(&uncovered, p.end.data, p.end.size);
         }
     }
-    bytes_clear(&uncovered);
     return verdict;
 }
 
@@ -241,7 +239,7 @@ static enum redo_verdict set_password(struct redo_auth *a, struct named *user, s
                                       struct view encoded_hash)
 {
     const struct view message = bytes_view(&user->message);
-    struct bytes hash = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t hash = {.limit = BYTES_NO_LIMIT};
     bool is_known = false;
 
     if (field_number(field_bytes(message, USER_OPTIONS), OPTIONS_NO_PASSWORD) != 0)
@@ -252,7 +250,6 @@ static enum redo_verdict set_password(struct redo_auth *a, struct named *user, s
         is_known = base64_decode(&hash, encoded_hash);
     (void)remove_fields(user, USER_HASH, view_equal, field_bytes(message, USER_HASH));
     field_append(&user->message, USER_HASH, bytes_view(&hash));
-    bytes_clear(&hash);
     return is_known ? advance_revision(a) : REDO_UNKNOWN;
 }
 

@@ -193,7 +193,7 @@ static enum input reject(struct pending_connection *c, const char *reason)
 
 static void append_refusal_frame(struct bytes *out)
 {
-    struct bytes payload = {.limit = FRAME_GREETING_MAX};
+    bytes_auto_t payload = {.limit = FRAME_GREETING_MAX};
     uint8_t header[FRAME_HEADER_SIZE];
     struct refusal refusal = {.reason = REFUSAL_SECRET};
 
@@ -202,14 +202,13 @@ static void append_refusal_frame(struct bytes *out)
     frame_header_encode(FRAME_UNAUTHENTICATED, (uint32_t)payload.size, checksum(payload.data, payload.size, 0), header);
     bytes_append(out, header, sizeof header);
     bytes_append(out, payload.data, payload.size);
-    bytes_clear(&payload);
 }
 
 /* Sends a fixed error in the protocol of the other end. Its input is discarded, because closing a
  * socket with unread input could destroy the error. */
 static enum input reject_plaintext(struct pending_connection *c)
 {
-    struct bytes out = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t out = {.limit = BYTES_NO_LIMIT};
     uint8_t discarded[HTTP_REQUEST_MAX];
 
     if (c->speaks_http)
@@ -219,7 +218,6 @@ static enum input reject_plaintext(struct pending_connection *c)
         append_refusal_frame(&out);
     (void)recv(c->fd, discarded, sizeof discarded, MSG_DONTWAIT);
     (void)send(c->fd, out.data, out.size, MSG_NOSIGNAL);
-    bytes_clear(&out);
     return reject(c, advice("it does not use TLS: members need -peer-cert, and clients must use the client port"));
 }
 

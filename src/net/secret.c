@@ -200,7 +200,7 @@ static bool nonce_parse(struct view text, uint8_t out[NONCE_SIZE])
 static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_SIZE],
                  const struct authenticated_request *r, char out[REQUEST_MAC_MAX])
 {
-    struct bytes text = {.limit = r->method.size + r->target.size + r->body.size + 3};
+    bytes_auto_t text = {.limit = r->method.size + r->target.size + r->body.size + 3};
     struct mac m;
     uint8_t made[MAC_SIZE];
     struct nonces nonces = {};
@@ -214,7 +214,6 @@ static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_S
     mac_begin(&m, key, &nonces, MAC_REQUEST);
     mac_make(&m, &(struct iovec){text.data, text.size}, 1, made);
     OPENSSL_cleanse(&m, sizeof m);
-    bytes_clear(&text);
     text_hex(out, nonce, NONCE_SIZE);
     out[2 * NONCE_SIZE] = ' ';
     text_hex(out + 2 * NONCE_SIZE + 1, made, sizeof made);

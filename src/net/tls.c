@@ -197,7 +197,7 @@ static enum err load_cas(SSL_CTX *ssl, const struct tls_files *f, struct why *wh
  * the ChaCha20 suites may omit the name of their hash. */
 static enum err restrict_ciphers(SSL_CTX *ssl, const char *suites, struct why *why)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
 
     for (struct view rest = view_of_text(suites); rest.size > 0;) {
         const struct view word = text_word(&rest, ", \t\r\n");
@@ -210,7 +210,6 @@ static enum err restrict_ciphers(SSL_CTX *ssl, const char *suites, struct why *w
     }
     bytes_append_char(&list, '\0');
     const bool is_set = list.size > 1 && SSL_CTX_set_cipher_list(ssl, (const char *)list.data) == 1;
-    bytes_clear(&list);
     if (!is_set)
         return why_set(why, ERR_INVALID,
                        "--cipher-suites names no supported TLS 1.2 suite: correct it, or set --tls-min-version=TLS1.3");

@@ -282,7 +282,7 @@ enum err replay_run_file(struct replay *p, const char *path, struct why *why)
     FILE *file = fopen(path, "re");
     struct stat st;
     const bool opened = file != NULL && fstat(fileno(file), &st) == 0;
-    struct bytes all = {.limit = opened ? (size_t)st.st_size : 0};
+    bytes_auto_t all = {.limit = opened ? (size_t)st.st_size : 0};
     enum err err = 0;
 
     if (opened && all.limit > 0)
@@ -293,6 +293,5 @@ enum err replay_run_file(struct replay *p, const char *path, struct why *why)
         replay_run(p, bytes_view(&all));
     if (file != NULL)
         fclose(file);
-    bytes_clear(&all);
     return err;
 }

@@ -72,16 +72,13 @@ uint64_t content_metadata_hash(const struct metadata *m)
 
 uint64_t content_config_hash(raft_index index, const struct members *members)
 {
-    struct bytes encoded = {.limit = MEMBERS_SIZE_MAX};
-    uint64_t hash = 0;
+    bytes_auto_t encoded = {.limit = MEMBERS_SIZE_MAX};
 
     if (index == 0)
         return 0; /* none yet */
     /* In every format, so that a backup in an older format has the hash of its store. */
     members_encode(members, FORMAT_OLDEST, &encoded);
-    hash = checksum(encoded.data, encoded.size, index);
-    bytes_clear(&encoded);
-    return hash;
+    return checksum(encoded.data, encoded.size, index);
 }
 
 static void sign(struct hash_key key, struct view message, uint8_t mac[EVP_MAX_MD_SIZE])

@@ -180,7 +180,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     struct prefix prefix = {codec_get_u64(DUMP_MAGIC), h->metadata.format - STORE_FORMAT_AHEAD, 0};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
-    struct bytes members = {.limit = MEMBERS_SIZE_MAX};
+    bytes_auto_t members = {.limit = MEMBERS_SIZE_MAX};
 
     CHECK(h->metadata.format >= FORMAT_OLDEST);
     if (h->metadata.format < FORMAT_PACKED)
@@ -189,7 +189,6 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     CHECK(!members.overflow);
     walk_prefix(&c, &prefix);
     walk_header(&c, &copy, &(struct view){members.data, members.size});
-    bytes_clear(&members);
     CHECK(!out->overflow);
     codec_put_u32(out->data + before + PREFIX_SIZE - 4, (uint32_t)(out->size - before - PREFIX_SIZE));
     e.has_old_leases = !metadata_has_history(&h->metadata);

@@ -178,7 +178,7 @@ enum err members_decode(struct view in, struct members *out)
 
 struct entry *members_entry(const struct members *m, unsigned format)
 {
-    struct bytes encoded = {.limit = MEMBERS_SIZE_MAX};
+    bytes_auto_t encoded = {.limit = MEMBERS_SIZE_MAX};
     struct entry *e = NULL;
 
     members_encode(m, format, &encoded);
@@ -186,7 +186,6 @@ struct entry *members_entry(const struct members *m, unsigned format)
     e = entry_new(RAFT_CONFIG, (uint32_t)encoded.size);
     memcpy(entry_payload_buffer(e), encoded.data, encoded.size);
     entry_finish(e);
-    bytes_clear(&encoded);
     return e;
 }
 

@@ -201,7 +201,7 @@ static void describe_silence(const struct service_member *m, struct bytes *reaso
 static void explain_quorum(struct exchange *x, struct draft *d)
 {
     struct service_cluster *c = xmalloc(sizeof *c);
-    struct bytes reason = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t reason = {.limit = BYTES_NO_LIMIT};
     unsigned voters = 0, reached = 0, named = 0;
 
     service_cluster(x->api->node, c);
@@ -225,7 +225,6 @@ static void explain_quorum(struct exchange *x, struct draft *d)
     bytes_append_char(&d->fields, ']');
     bytes_append_char(&reason, '\0');
     http_response_header(x->request, "Raftd-Reason", (const char *)reason.data);
-    bytes_clear(&reason);
     free(c);
 }
 
@@ -364,13 +363,12 @@ static void name_line(struct draft *d, const char *before, uint64_t line, const 
 {
     keep_fault(d);
 
-    struct bytes whole = bytes_move(&d->text);
+    bytes_auto_t whole = bytes_move(&d->text);
     struct view fault = bytes_view(&whole);
 
     (void)text_skip(&fault, PREFIX);
     bytes_printf(&d->text, PREFIX "%s%" PRIu64 "%s: ", before, line, after);
     bytes_append(&d->text, fault.data, fault.size);
-    bytes_clear(&whole);
 }
 
 void refuse_from_line(struct exchange *x, uint64_t line)

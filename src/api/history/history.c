@@ -95,7 +95,7 @@ static void append_change(struct history_response *h)
 static void append_revision(struct history_response *h)
 {
     const uint64_t revision = h->change.position.revision;
-    struct bytes first_key = {.limit = COMMAND_KEY_MAX};
+    bytes_auto_t first_key = {.limit = COMMAND_KEY_MAX};
     uint64_t counts[CHANGE_KINDS] = {};
 
     json_text_begin(h->out);
@@ -111,7 +111,6 @@ static void append_revision(struct history_response *h)
         json_text_number(h->out, change_kind_names[kind], counts[kind]);
     json_text_key(h->out, "key", bytes_view(&first_key));
     json_text_end_line(h->out);
-    bytes_clear(&first_key);
 }
 
 static void append_next_page(struct history_response *h)

@@ -122,7 +122,7 @@ static void refuse_changed(struct undo_request *u)
     const struct named_keys *named = &u->named[UNDO_CHANGED];
     const uint64_t changed = u->plan.effect.keys[UNDO_CHANGED];
     const uint64_t since = u->undo.scope == UNDO_PREFIX ? u->undo.seen : u->undo.revision;
-    struct bytes text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
     /* The compact revision's own changes are kept, but not the state of all keys before them. */
     const bool reaches_before =
         u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.metadata.compact_revision;
@@ -150,8 +150,6 @@ static void refuse_changed(struct undo_request *u)
                                                                    .text = (const char *)text.data,
                                                                    .fields = bytes_view(&fields),
                                                                    .stamp = &u->x->scratch->result.stamp});
-    bytes_clear(&text);
-    bytes_clear(&fields);
 }
 
 /* False: the request is answered. A user without permission for one of the keys learns nothing

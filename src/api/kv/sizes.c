@@ -50,14 +50,13 @@ static bool add_span(struct scan *s, struct key_span span)
 /* Forbidden keys are skipped by seeking, so the time does not reveal their number. */
 static void add_permitted(struct exchange *x, struct scan *s)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
     struct auth_permission p;
     bool has_more = true;
 
     users_list_ranges(x->api->users, &x->user, PERMISSION_READ, &list);
     for (struct view rest = bytes_view(&list); has_more && auth_permissions_take(&rest, &p);)
         has_more = add_span(s, (struct key_span){p.key, p.end});
-    bytes_clear(&list);
 }
 
 /* Returns false after an error. */
@@ -75,13 +74,12 @@ static bool add_keys(struct exchange *x, struct service_range *range, enum sizes
 
 static void send_result(struct exchange *x, struct sizes *sizes, enum sizes_scope scope)
 {
-    struct bytes body = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t body = {.limit = BYTES_NO_LIMIT};
 
     sizes_append_json(sizes, scope, &body);
     response_send(x->request,
                   &(struct response){
                       .status = 200, .type = TYPE_JSON, .body = bytes_view(&body), .stamp = &x->scratch->result.stamp});
-    bytes_clear(&body);
 }
 
 /* A user learns of a quota only if that user may read all keys that it shares with the query. */

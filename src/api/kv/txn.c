@@ -198,14 +198,13 @@ static bool read_key(struct exchange *x, struct view key, enum service_consisten
 /* The full time to live of a lease; 0: there is none. False: the read has failed. */
 static bool read_lease_ttl(struct exchange *x, uint64_t lease, uint64_t *ttl_ms)
 {
-    struct bytes owner = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t owner = {.limit = BYTES_NO_LIMIT};
     struct service_result result;
 
     *ttl_ms = 0;
     if (lease == 0)
         return true;
     service_get_lease(x->api->node, lease, SERVICE_STALE, SERVICE_DEADLINE_MS, &owner, &result);
-    bytes_clear(&owner);
     if (result.code == SERVICE_OK)
         *ttl_ms = result.found.ttl_ms;
     return result.code == SERVICE_OK || result.code == SERVICE_NOT_FOUND;
@@ -320,7 +319,7 @@ static void write_lines(struct exchange *x, struct reader *body, const struct bo
     struct lines lines = {
         .changes.limit = BYTES_NO_LIMIT, .keys.limit = BYTES_NO_LIMIT, .places.limit = BYTES_NO_LIMIT};
     const bool is_valid = read_lines(x, body, stream, &lines);
-    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t steps = {.limit = BYTES_NO_LIMIT};
 
     reader_free(body);
     bytes_clear(&lines.keys);
@@ -330,7 +329,6 @@ static void write_lines(struct exchange *x, struct reader *body, const struct bo
     bytes_clear(&lines.changes);
     if (is_valid)
         exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, respond_to_txn);
-    bytes_clear(&steps);
 }
 
 /* A client that sends all before it reads might miss an error that comes early. So a body is
@@ -427,11 +425,10 @@ static void delete_keys(struct exchange *x)
 {
     uint8_t end_bytes[COMMAND_KEY_MAX];
     const struct txn_step step = {.kind = TXN_DELETE, .key = x->key, .end = txn_prefix_end(x->key, end_bytes)};
-    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t steps = {.limit = BYTES_NO_LIMIT};
 
     txn_append(&steps, &step);
     exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, after_deletion);
-    bytes_clear(&steps);
 }
 
 void api_txn_delete_prefix(struct exchange *x)

@@ -22,12 +22,11 @@ json_t *rows_of_response(const struct service_response *response)
 
 void row_add_key(json_t *row, const char *field, struct view key)
 {
-    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
 
     text_percent_encode(&encoded, key);
     bytes_append_char(&encoded, '\0');
     json_add_text(row, field, (const char *)encoded.data);
-    bytes_clear(&encoded);
 }
 
 void row_add_name(json_t *row, const char *field, struct view name)

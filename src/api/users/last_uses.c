@@ -68,7 +68,7 @@ static json_t *age_of(int64_t time_s, int64_t now_s)
 
 void last_uses_add_to_response(struct users *users, json_t *response)
 {
-    struct bytes collected = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t collected = {.limit = BYTES_NO_LIMIT};
     json_t *ages = json_object(), *old_token_ages = json_object();
 
     users_visit(users, collect, &collected);
@@ -87,7 +87,6 @@ void last_uses_add_to_response(struct users *users, json_t *response)
     json_object_set_new(response, "old_token_uses", old_token_ages);
     json_object_set_new(response, "last_uses", ages);
     json_add_flag(response, "last_uses_cut", count > LAST_USES_MAX);
-    bytes_clear(&collected);
 }
 
 /* ---- those of all members ---- */

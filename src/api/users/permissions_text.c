@@ -15,7 +15,7 @@
 
 struct name_text name_text_of(struct view name)
 {
-    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
     struct name_text out = {.text = ""};
 
     for (size_t at = 0; at < MIN(name.size, AUTH_NAME_MAX); at++) {
@@ -25,7 +25,6 @@ struct name_text name_text_of(struct view name)
             text_percent_encode(&encoded, view_of(name.data + at, 1));
     }
     CHECK(text_copy(out.text, sizeof out.text, bytes_view(&encoded)) == 0);
-    bytes_clear(&encoded);
     return out;
 }
 
@@ -60,7 +59,7 @@ void permissions_text_append(struct bytes *out, const struct auth_permission *p)
 
 json_t *permissions_text_list(struct view roles, struct view permissions)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
     json_t *list = json_array();
     struct auth_permission p;
 
@@ -71,7 +70,6 @@ json_t *permissions_text_list(struct view roles, struct view permissions)
         permissions_text_append(&text, &p);
         json_array_append_new(list, json_stringn((const char *)text.data, text.size));
     }
-    bytes_clear(&text);
     return list;
 }
 
@@ -79,7 +77,7 @@ json_t *permissions_text_list(struct view roles, struct view permissions)
 
 static enum err refuse_word(struct view word, struct why *why)
 {
-    struct bytes shown = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t shown = {.limit = BYTES_NO_LIMIT};
 
     for (size_t at = 0; at < MIN(word.size, USERS_WORD_QUOTED_BYTES); at++)
         bytes_append_char(&shown, word.data[at] > ' ' && word.data[at] <= '~' ? (char)word.data[at] : '?');
@@ -88,7 +86,6 @@ static enum err refuse_word(struct view word, struct why *why)
         "%.*s is not a valid permission: use read:PREFIX, write:PREFIX, read, write or admin; a prefix has 1 to %d "
         "bytes, with %%20 for a space, %%2C for a comma and %%25 for %%",
         (int)shown.size, (const char *)shown.data, COMMAND_KEY_MAX);
-    bytes_clear(&shown);
     return ERR_INVALID;
 }
 

@@ -41,7 +41,7 @@ static bool name_giver(struct view list, const struct auth_permission *revoked, 
 static bool name_giving_role(struct node *node, struct view roles, const struct auth_permission *revoked,
                              struct bytes *out)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     struct auth_record role;
     struct view name;
     bool is_found = false;
@@ -51,7 +51,6 @@ static bool name_giving_role(struct node *node, struct view roles, const struct 
             is_found = name_giver(role.permissions, revoked, out);
     if (is_found)
         bytes_printf(out, " from the role %s", name_text_of(name).text);
-    bytes_clear(&buffer);
     return is_found;
 }
 
@@ -78,7 +77,7 @@ static bool find_missing(const struct user_request *r, const struct auth_record 
 static bool explain_missing(struct node *node, const struct auth_record *user, const struct auth_permission *missing,
                             struct bytes *out)
 {
-    struct bytes giver = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t giver = {.limit = BYTES_NO_LIMIT};
     const bool is_of_role = name_giving_role(node, user->roles, missing, &giver);
 
     if (is_of_role) {
@@ -94,13 +93,12 @@ static bool explain_missing(struct node *node, const struct auth_record *user, c
                          " exactly, but has %.*s: revoke that permission, and grant the part that the user should keep",
                          (int)giver.size, (const char *)giver.data);
     }
-    bytes_clear(&giver);
     return is_of_role;
 }
 
 bool revoke_message_failure(struct node *node, const struct user_request *r, struct bytes *out)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     struct auth_permission missing;
     struct auth_record user;
     bool is_of_role = false;
@@ -114,7 +112,6 @@ bool revoke_message_failure(struct node *node, const struct user_request *r, str
         bytes_append_text(out, " does not have admin");
     else
         bytes_append_text(out, " has been changed meanwhile: try again");
-    bytes_clear(&buffer);
     return is_of_role;
 }
 
@@ -140,12 +137,10 @@ static bool name_rest(struct node *node, const struct user_request *r, const str
 
 void revoke_message_remaining(struct node *node, const struct user_request *r, struct bytes *out)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT}, rest = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT}, rest = {.limit = BYTES_NO_LIMIT};
     struct auth_record user;
 
     if (service_auth_get(node, AUTH_USER, view_of_text(r->name), &buffer, &user) && name_rest(node, r, &user, &rest))
         bytes_printf(out, "revoked, but %s keeps %.*s", r->formatted_name.text, (int)rest.size,
                      (const char *)rest.data);
-    bytes_clear(&buffer);
-    bytes_clear(&rest);
 }

@@ -12,20 +12,17 @@
 
 static json_t *json_of_key(struct view key)
 {
-    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
-    json_t *text = NULL;
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
 
     key_encode(&encoded, key);
     bytes_append_char(&encoded, '\0');
-    text = json_string((const char *)encoded.data);
-    bytes_clear(&encoded);
-    return text;
+    return json_string((const char *)encoded.data);
 }
 
 static void add_ranges(json_t *object, const struct exchange *x, enum permission_type permission,
                        const char *name_of_others)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
     json_t *prefixes = json_array(), *others = json_array();
     struct auth_permission range;
     struct view prefix;
@@ -42,7 +39,6 @@ static void add_ranges(json_t *object, const struct exchange *x, enum permission
     if (json_array_size(others) > 0)
         json_object_set(object, name_of_others, others);
     json_decref(others);
-    bytes_clear(&list);
 }
 
 static json_t *user_object(const struct exchange *x)

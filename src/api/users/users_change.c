@@ -40,12 +40,11 @@ static void refuse_lockout(struct exchange *x, const char *remedy)
 
 static void refuse_revocation(struct exchange *x, const struct user_request *r)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     if (revoke_message_failure(x->api->node, r, &text))
         response_add_cause(x->request, "right_of_role");
     refuse_conflict(x, "%.*s", (int)text.size, (const char *)text.data);
-    bytes_clear(&text);
 }
 
 static void refuse_outcome(struct exchange *x, const struct user_request *r, enum auth_outcome outcome)
@@ -181,7 +180,7 @@ static void grant(struct exchange *x, const struct user_request *r)
 static void revoke_permissions(struct exchange *x, const struct user_request *r)
 {
     const bool takes_admin = r->roles.size > 0;
-    struct bytes notice = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t notice = {.limit = BYTES_NO_LIMIT};
 
     if (!is_not_of_file(x, r))
         return;
@@ -193,7 +192,6 @@ static void revoke_permissions(struct exchange *x, const struct user_request *r)
     revoke_message_remaining(x->api->node, r, &notice);
     if (notice.size > 0)
         json_object_set_new(response, "notice", json_stringn((const char *)notice.data, notice.size));
-    bytes_clear(&notice);
     send_response(x, response);
 }
 

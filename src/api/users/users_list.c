@@ -150,7 +150,7 @@ static void append_users(struct exchange *x, const struct last_uses *uses, struc
 
 static void append_roles(struct exchange *x, struct bytes *out)
 {
-    struct bytes records = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t records = {.limit = BYTES_NO_LIMIT};
     struct auth_item role;
 
     service_auth_list(x->api->node, AUTH_ROLE, &records);
@@ -158,7 +158,6 @@ static void append_roles(struct exchange *x, struct bytes *out)
         json_text_name(out, name_text_of(role.record.name).text);
         append_value(out, permissions_text_list(role.record.roles, role.record.permissions));
     }
-    bytes_clear(&records);
 }
 
 static void respond_with_list(struct exchange *x)

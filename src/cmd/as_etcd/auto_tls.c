@@ -58,7 +58,7 @@ static enum err save(const struct auto_tls *a, const struct bytes *cert, const s
 
 enum err auto_tls_generate(const struct auto_tls *a, const struct options *o, struct why *why)
 {
-    struct bytes hosts = {.limit = BYTES_NO_LIMIT}, cert = {.limit = BYTES_NO_LIMIT}, key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t hosts = {.limit = BYTES_NO_LIMIT}, cert = {.limit = BYTES_NO_LIMIT}, key = {.limit = BYTES_NO_LIMIT};
     struct self_signed generated;
 
     if (a->cert.text[0] == '\0')
@@ -73,8 +73,5 @@ enum err auto_tls_generate(const struct auto_tls *a, const struct options *o, st
     const enum err err = save(a, &cert, &key, why);
     if (err == 0)
         log_info("generated a self-signed certificate: file=%s", a->cert.text);
-    bytes_clear(&key);
-    bytes_clear(&cert);
-    bytes_clear(&hosts);
     return err;
 }

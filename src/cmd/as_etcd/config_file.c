@@ -156,7 +156,7 @@ static bool join_list(struct config *c, const yaml_node_t *list, struct bytes *o
 
 static enum err read_value(struct config *c, const struct flag *flag, const yaml_node_t *value, struct why *why)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
     enum err err = 0;
 
     if (value->type == YAML_SCALAR_NODE)
@@ -165,14 +165,13 @@ static enum err read_value(struct config *c, const struct flag *flag, const yaml
         err = flags_set(c->flags, flag, list.size > 0 ? bytes_view(&list) : view_of_text(""), why);
     else
         err = why_set(why, ERR_INVALID, "%s must be a single value or a list of values", flag->name);
-    bytes_clear(&list);
     return err;
 }
 
 /* etcd ignores the key too, but it may be a misspelt or misplaced restriction. */
 static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t *value)
 {
-    struct bytes name = {.limit = ETCD_FLAG_NAME_SIZE};
+    bytes_auto_t name = {.limit = ETCD_FLAG_NAME_SIZE};
 
     if (is_empty(value) || text_equals_in_any_case(scalar_of(value), "false"))
         return;
@@ -180,7 +179,6 @@ static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t 
     flags_warn(c->flags,
                "%.*s in line %zu of --config-file has no effect in a TLS section, as in etcd; correct or remove it",
                (int)name.size, name.size > 0 ? (const char *)name.data : "", value->start_mark.line + 1);
-    bytes_clear(&name);
 }
 
 static enum err read_tls_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)

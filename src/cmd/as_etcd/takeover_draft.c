@@ -83,7 +83,7 @@ static void list_members(const struct options *o, const struct etcd_dir *etcd, s
 
 static void log_excess(void *context, const struct record *r)
 {
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
     uint64_t *count = context;
 
     if (++*count > ETCD_FILE_OVER_LIMIT_LISTED)
@@ -91,7 +91,6 @@ static void log_excess(void *context, const struct record *r)
     log_field_append(&key, "key", r->key);
     log_error("etcd key is too large to import: key_bytes=%zu value_bytes=%zu%.*s", r->key.size, r->value.size,
               (int)key.size, (const char *)key.data);
-    bytes_clear(&key);
 }
 
 static enum err import_into(struct datadir *datadir, const struct options *o, const struct etcd_dir *etcd,

@@ -395,14 +395,13 @@ static void list_peers(const struct election *e, enum peer_rank rank, struct byt
 
 static void report_wait(struct election *e, struct takeover_decision d)
 {
-    struct bytes peers = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t peers = {.limit = BYTES_NO_LIMIT};
     struct why status = {};
 
     for (enum peer_rank rank = PEER_HAS_PROBLEM; rank < PEER_RANKS; rank++)
         list_peers(e, rank, &peers);
     why_printf(&status, "%s%s%.*s; " MANUAL, describe_wait(e, d).text, e->own_link.text, (int)peers.size,
                (const char *)peers.data);
-    bytes_clear(&peers);
     if (strcmp(status.text, e->status.text) == 0)
         return;
     e->status = status;

@@ -36,7 +36,7 @@ static void show_progress(void *context, enum import_step step, unsigned percent
 static void show_excess(void *context, const struct record *r)
 {
     struct etcd_file *f = context;
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
 
     if (++f->excesses > ETCD_FILE_OVER_LIMIT_LISTED)
         return;
@@ -45,7 +45,6 @@ static void show_excess(void *context, const struct record *r)
     fprintf(stderr, "raftd: %s: too large: the key %.*s%s of revision %" PRIu64 " has %zu bytes, and its value %zu\n",
             f->name, (int)key.size, (const char *)key.data, r->key.size > ETCD_FILE_KEY_QUOTED_BYTES ? "..." : "",
             r->revision, r->key.size, r->value.size);
-    bytes_clear(&key);
 }
 
 /* etcd holds an exclusive flock on the file that it writes. */

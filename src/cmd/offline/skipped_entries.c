@@ -22,7 +22,7 @@ struct saving {
 /* Of the entry in hand. The key and the end of its range may be empty. */
 static void remark(const struct saving *s, const char *effect, struct view key, struct view end)
 {
-    struct bytes fields = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t fields = {.limit = BYTES_NO_LIMIT};
 
     if (key.size > 0)
         log_field_append(&fields, "key", key);
@@ -30,7 +30,6 @@ static void remark(const struct saving *s, const char *effect, struct view key, 
         log_field_append(&fields, "range_end", end);
     printf("Not saved to a file: entry %" PRIu64 " %s%.*s\n", s->index, effect, (int)fields.size,
            fields.size > 0 ? (const char *)fields.data : "");
-    bytes_clear(&fields);
 }
 
 static void remark_key(const struct saving *s, const char *effect, struct view key)

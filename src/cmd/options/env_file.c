@@ -119,18 +119,16 @@ static enum err take_value(const char **at, struct bytes *value, struct why *why
 static enum err take_line(const char **at, struct why *why)
 {
     char name[ENV_FILE_NAME_MAX + 1] = "";
-    struct bytes value;
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
     enum err err = 0;
 
     if (is_one_of(**at, "#;"))
         return take_comment(at, why);
     if (take_name(at, name, why) != 0)
         return ERR_INVALID;
-    bytes_init(&value, BYTES_NO_LIMIT);
     err = take_value(at, &value, why);
     if (err == 0 && setenv(name, (const char *)value.data, 1) != 0)
         DIE("no memory for a variable");
-    bytes_clear(&value);
     return err;
 }
 

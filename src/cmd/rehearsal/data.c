@@ -73,14 +73,13 @@ static bool report_alarm(void *context, const struct bbolt_pair *pair)
 
 static void report_over_limit(void *context, const struct record *record)
 {
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
 
     text_percent_encode(&key, view_of(record->key.data, MIN(record->key.size, ETCD_FILE_KEY_QUOTED_BYTES)));
     rehearsal_report(context, FINDING_REFUSED,
                      "the key %.*s%s has %zu bytes and its value %zu, but the limits are %u and %u; delete it",
                      (int)key.size, (const char *)key.data, record->key.size > ETCD_FILE_KEY_QUOTED_BYTES ? "..." : "",
                      record->key.size, record->value.size, (unsigned)COMMAND_KEY_MAX, (unsigned)OPTIONS_VALUE_SIZE_MAX);
-    bytes_clear(&key);
 }
 
 static void report_users(struct rehearsal *r, const struct import_auth_info *auth)

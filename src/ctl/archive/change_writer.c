@@ -74,13 +74,12 @@ static void find_last_checkpoint(struct change_writer *w)
 
 static void write_header(struct change_writer *w)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
     const uint64_t sum = change_file_append_header(&line, w->sum, &w->name);
 
     write_at(w, 0, bytes_view(&line));
     if (w->err == 0)
         w->flushed = (struct checkpoint){.point.revision = w->name.first, .end = line.size, .sum = sum};
-    bytes_clear(&line);
 }
 
 static uint64_t find_closed_ms(const struct change_writer *w)
@@ -173,13 +172,12 @@ void change_writer_mark(struct change_writer *w, struct archive_point point)
 /* Returns the checkpoint for w->mark, which it writes after `previous` and the spilled bytes. */
 static struct checkpoint write_checkpoint(struct change_writer *w, struct checkpoint previous)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
     struct checkpoint next = w->mark;
 
     next.sum = change_file_append_checkpoint(&line, w->sum, &next);
     next.end = previous.end + w->spilled + line.size;
     write_at(w, previous.end + w->spilled, bytes_view(&line));
-    bytes_clear(&line);
     return next;
 }
 

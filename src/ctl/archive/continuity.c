@@ -44,7 +44,7 @@ static const struct archive_name *find_last_file(const struct change_writer *w)
 static struct archive_point read_last_change(struct change_file *file)
 {
     struct change_line *change = xmalloc(sizeof *change);
-    struct bytes last = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t last = {.limit = BYTES_NO_LIMIT};
     struct archive_point point = {};
     enum change_file_item item = ITEM_CHECKPOINT;
 
@@ -62,7 +62,6 @@ static struct archive_point read_last_change(struct change_file *file)
         point = (struct archive_point){change->record.revision, change->time_ms};
     change_line_clear(change);
     free(change);
-    bytes_clear(&last);
     return point;
 }
 

@@ -45,13 +45,12 @@ static void append_gauges(struct bytes *out, const char *directory, const struct
         {"raftd_archive_proven_revision", m->proven.revision, "The revision of the newest proven base, or 0."},
         {"raftd_archive_disproved_revision", m->disproved_revision, "The revision at which a proof has failed, or 0."},
     };
-    struct bytes label = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t label = {.limit = BYTES_NO_LIMIT};
 
     append_label(&label, directory);
     for (const struct gauge *g = gauges; g < gauges + countof(gauges); g++)
         bytes_printf(out, "# HELP %s %s\n# TYPE %s gauge\n%s%.*s %" PRIu64 "\n", g->name, g->help, g->name, g->name,
                      (int)label.size, (const char *)label.data, g->value);
-    bytes_clear(&label);
 }
 
 /* Unlike the archive's other files, this one has no secrets, and another user must read it. */
@@ -72,13 +71,11 @@ enum err archive_metrics_write(const char *directory, const struct archive_metri
 {
     const struct path path = path_add(directory, "/archive.prom");
     const struct path draft = path_add(path.text, ".new");
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     append_gauges(&text, directory, m);
     enum err err = write_readable(draft.text, bytes_view(&text));
     if (err == 0)
         err = file_result(rename(draft.text, path.text));
-    err = file_explain(why, err, "write", path.text);
-    bytes_clear(&text);
-    return err;
+    return file_explain(why, err, "write", path.text);
 }

@@ -289,14 +289,13 @@ static void identify(struct reports *r, const char *directory)
 {
     char host[HOST_NAME_MAX + 1] = "";
     char *absolute = realpath(directory, NULL);
-    struct bytes location = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t location = {.limit = BYTES_NO_LIMIT};
 
     (void)gethostname(host, sizeof host - 1);
     bytes_printf(&location, "%s:%s", host, absolute != NULL ? absolute : directory);
     r->id = (checksum(location.data, location.size, 0) >> 12) + 1;
     snprintf(r->location, sizeof r->location, "%.*s", (int)location.size, (const char *)location.data);
     replace_invalid_bytes(r->location);
-    bytes_clear(&location);
     free(absolute);
 }
 

@@ -32,14 +32,13 @@ static void load_record(struct uploads *u)
 /* After a failure, the next new or uploaded file causes another attempt. */
 static void save_record(struct uploads *u)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     upload_record_format(&u->queue, &text);
 
     const uint64_t sum = checksum(text.data, text.size, 0);
     if (sum != u->saved_sum)
         u->saved_sum = file_replace(path_of_record(u).text, text.data, text.size) == 0 ? sum : 0;
-    bytes_clear(&text);
 }
 
 /* ---- the files and the destination ---- */

@@ -63,13 +63,12 @@ void operand_add_prefixes(const struct arguments *args, struct http_request *r)
 
 void operand_add_parameter(struct http_request *r, const char *name, const char *text)
 {
-    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
 
     if (text == NULL || text[0] == '\0')
         return;
     text_percent_encode(&encoded, view_of_text(text));
     http_add_to_path(r, "&%s=%.*s", name, (int)encoded.size, (const char *)encoded.data);
-    bytes_clear(&encoded);
 }
 
 void operand_quote_prefix(struct bytes *out, const struct operand *prefix)

@@ -119,7 +119,7 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
 
 static void print_fetched(const struct ctl *ctl, const json_t *backup, FILE *out)
 {
-    struct bytes member = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t member = {.limit = BYTES_NO_LIMIT};
 
     visible_append(&member, view_of_text(field_text(backup, "member")));
     if (ctl->args.json)
@@ -129,7 +129,6 @@ static void print_fetched(const struct ctl *ctl, const json_t *backup, FILE *out
                 when_with_zone(field_text(backup, "time")).text, field_number(backup, "revision"),
                 output_keys((uint64_t)field_number(backup, "keys")).text, (int)member.size, member.data);
     fputc('\n', out);
-    bytes_clear(&member);
 }
 
 static int save_scheduled(struct ctl *ctl, const char *target)

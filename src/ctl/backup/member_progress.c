@@ -12,12 +12,11 @@
 static uint64_t ask_for(const struct http_server *server, const char *name)
 {
     const struct http_request get = {.path = "/status", .limit_ms = PROGRESS_POLL_MS};
-    struct bytes body = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t body = {.limit = BYTES_NO_LIMIT};
     struct http_response response;
 
     http_perform(server, &get, &response, &body);
     json_auto_t *status = fields_parse(&body);
-    bytes_clear(&body);
     return (uint64_t)field_number(json_object_get(status, "progress"), name);
 }
 

@@ -22,7 +22,7 @@
 /* For another, empty cluster, which was probably created for this restore. */
 static void explain_users(const struct backup_file *file, const char *path)
 {
-    struct bytes word = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t word = {.limit = BYTES_NO_LIMIT};
 
     if (!file->has_users)
         return;
@@ -33,7 +33,6 @@ static void explain_users(const struct backup_file *file, const char *path)
           "  raftd restore -name NAME %.*s DATADIR\n"
           "Then start the members: see \"Restoring to a new cluster\" in raftd-recovery(7).",
           (int)word.size, word.data);
-    bytes_clear(&word);
 }
 
 /* ---- the whole store ---- */

@@ -138,7 +138,7 @@ static void append_login(struct bytes *out)
 
 void advice_suggest_variables(const struct http_response *response)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     if (response->contact != CONTACT_NOT_SENT && response->contact != CONTACT_UNUSABLE)
         return;
@@ -152,5 +152,4 @@ void advice_suggest_variables(const struct http_response *response)
     append_assignment(&line, "RAFTCTL_KEY", "ETCDCTL_KEY");
     append_login(&line);
     warnx("to use etcdctl's settings, run: export%.*s", (int)line.size, (const char *)line.data);
-    bytes_clear(&line);
 }

@@ -386,14 +386,13 @@ static void set_credentials(CURL *curl, const struct http_server *server)
 
 static void set_server(CURL *curl, const struct http_server *server, const char *path)
 {
-    struct bytes url = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t url = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&url, "%s://%s%s", server->tls ? "https" : "http", server->address, path);
     bytes_append_char(&url, '\0');
     curl_easy_setopt(curl, CURLOPT_URL, (const char *)url.data); /* libcurl copies it */
-    bytes_clear(&url);
-    curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); /* "." and ".." are keys */
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");      /* whatever the environment says */
+    curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);              /* "." and ".." are keys */
+    curl_easy_setopt(curl, CURLOPT_PROXY, "");                   /* whatever the environment says */
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     set_credentials(curl, server);
     if (curl_has_our_openssl())

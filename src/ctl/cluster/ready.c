@@ -68,7 +68,7 @@ static void warn_of_different_clusters(struct client *client)
 {
     const struct http_request get = {.path = "/cluster/identity", .limit_ms = client_probe_ms(client)};
     struct cluster_census census = {};
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     for (unsigned i = 0; i < client->options.server_count; i++) {
         client_request_member(client, (struct member_address){.address = client->options.servers[i]}, &get);
@@ -82,7 +82,6 @@ static void warn_of_different_clusters(struct client *client)
     status_advise_on_clusters(&text, &census);
     output_flush();
     warnx("warning: %.*s", (int)text.size, (const char *)text.data);
-    bytes_clear(&text);
 }
 
 int run_ready(struct ctl *ctl)

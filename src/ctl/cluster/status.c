@@ -274,7 +274,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sta
 int run_status(struct ctl *ctl)
 {
     struct status_poll poll;
-    struct bytes verdict;
+    bytes_auto_t verdict = {.limit = BYTES_NO_LIMIT};
 
     poll_init(&poll, &ctl->client);
     if (!ctl->args.json) { /* before the verdict, which may take seconds */
@@ -286,7 +286,6 @@ int run_status(struct ctl *ctl)
     }
 
     const struct votes votes = count_votes(&poll);
-    bytes_init(&verdict, BYTES_NO_LIMIT);
     bool is_writable = judge(&verdict, &ctl->client, &poll, votes);
     /* JSON must be UTF-8, which the paths in the invocation need not be. */
     if (is_writable && votes.missing != NULL)
@@ -304,7 +303,6 @@ int run_status(struct ctl *ctl)
         fwrite(verdict.data, 1, verdict.size, stdout);
     }
     putchar('\n');
-    bytes_clear(&verdict);
     poll_clear(&poll);
     return is_writable ? EXIT_DONE : EXIT_NOT_APPLIED;
 }

@@ -60,14 +60,12 @@ static bool any_glob_matches(const char *const *globs, struct view name, mode_t 
 
 static bool exists_in(const char *directory, struct view name)
 {
-    struct bytes path = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t path = {.limit = BYTES_NO_LIMIT};
     struct stat about;
 
     bytes_printf(&path, "%s/%.*s", directory, (int)name.size, name.data);
     bytes_append_char(&path, '\0');
-    const bool exists = lstat((const char *)path.data, &about) == 0;
-    bytes_clear(&path);
-    return exists;
+    return lstat((const char *)path.data, &about) == 0;
 }
 
 /* A shell completes "config/x", but within the directory config that file is "x". */
@@ -204,7 +202,7 @@ static bool has_key_for(struct files *files, struct view path)
 {
     const bool is_directory = directory_find_entry(&files->directory, path) == NULL;
     struct request list = {.http.wants = WANTS_TEXT};
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
 
     key_encode(&key, view_of(files->prefix.decoded, files->prefix.decoded_size));
     key_encode(&key, path);
@@ -213,7 +211,6 @@ static bool has_key_for(struct files *files, struct view path)
     bytes_append_char(&key, is_directory ? '/' : '\n');
     const bool has_key = view_starts_with(bytes_view(&files->client->body), bytes_view(&key));
     http_request_clear(&list.http);
-    bytes_clear(&key);
     return has_key;
 }
 

@@ -224,7 +224,7 @@ static int compare_entries(const void *first, const void *second)
 
 void directory_open(struct directory *f, const char *path, struct directory_filter filter)
 {
-    struct bytes name = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t name = {.limit = BYTES_NO_LIMIT};
 
     *f = (struct directory){.path = path,
                             .filter = filter,
@@ -236,7 +236,6 @@ void directory_open(struct directory *f, const char *path, struct directory_filt
     if (f->fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", path);
     list(f, openat(f->fd, ".", OPEN_DIRECTORY), &name, 0);
-    bytes_clear(&name);
     if (f->count > 0)
         qsort(f->entries, f->count, sizeof *f->entries, compare_entries);
 }
@@ -586,14 +585,12 @@ static bool may_ignore_case(const struct directory *f)
 
 bool directory_lists_lower_case(struct directory *f)
 {
-    struct bytes listed = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t listed = {.limit = BYTES_NO_LIMIT};
 
     if (!may_ignore_case(f))
         return false;
     directory_probe_spelling(f, view_of_text("A"), &listed);
-    const bool is_lower_case = view_equal(bytes_view(&listed), view_of_text("a"));
-    bytes_clear(&listed);
-    return is_lower_case;
+    return view_equal(bytes_view(&listed), view_of_text("a"));
 }
 
 /* ---- reading and writing ---- */
@@ -637,11 +634,8 @@ void directory_check_size(struct directory *f, struct view name, uint64_t size)
 
 static bool has_value(const struct place *p, struct view value)
 {
-    struct bytes old = {.limit = BYTES_NO_LIMIT};
-    const bool is_equal = read_file(p, value.size, &old) && view_equal(bytes_view(&old), value);
-
-    bytes_clear(&old);
-    return is_equal;
+    bytes_auto_t old = {.limit = BYTES_NO_LIMIT};
+    return read_file(p, value.size, &old) && view_equal(bytes_view(&old), value);
 }
 
 bool directory_has_value(struct directory *f, struct view name, struct view value)

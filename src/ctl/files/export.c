@@ -207,7 +207,7 @@ static struct view listed_name_of(const struct exporting *e, const struct record
 static void skip_colliding_key(struct exporting *e, const struct record *r, struct view other)
 {
     const struct spelling *rival = spellings_find(&e->spellings, other);
-    struct bytes what = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t what = {.limit = BYTES_NO_LIMIT};
 
     skip_key(e, e->position);
     if (++e->colliding > PREVIEW_KEYS_MAX)
@@ -221,7 +221,6 @@ static void skip_colliding_key(struct exporting *e, const struct record *r, stru
         bytes_printf(&what, "the existing %s", directory_format_path(&e->directory, other));
     }
     warnx("%s is skipped: on this file system its path collides with %.*s", show(e, r->key), (int)what.size, what.data);
-    bytes_clear(&what);
 }
 
 static void check_spellings(struct exporting *e)

@@ -35,12 +35,11 @@ static char *encode(struct view name)
 
 void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     *m = (struct manifest){
         .directory = directory, .id = checksum(prefix->decoded, prefix->decoded_size, 0), .current = json_object()};
     m->known = directory_read_manifest(directory, m->id, &text) ? fields_parse(&text) : json_object();
-    bytes_clear(&text);
     if (json_is_object(m->known))
         return;
     warnx("the manifest in %s is corrupt, so files from earlier exports are not pruned", directory->path);
@@ -53,14 +52,13 @@ bool manifest_has(const struct manifest *m, const struct directory_entry *entry)
     const struct view name = view_of_text(entry->name);
     char *encoded = encode(name);
     const json_t *digests = json_object_get(m->known, encoded);
-    struct bytes value = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
 
     free(encoded);
     if (digests == NULL || !entry->is_file || entry->size > OPTIONS_VALUE_SIZE_MAX)
         return false;
     directory_read(m->directory, name, &value);
     const struct digest digest = digest_of(bytes_view(&value));
-    bytes_clear(&value);
     return field_exists(digests, digest.text);
 }
 

@@ -127,14 +127,12 @@ static const struct spelling *find_beginning(const struct spellings *s, struct v
 const struct spelling *spellings_find(const struct spellings *s, struct view path)
 {
     const struct spelling *found = find_beginning(s, path);
-    struct bytes directory = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t directory = {.limit = BYTES_NO_LIMIT};
 
     if (found != NULL)
         return found;
     bytes_printf(&directory, "%.*s/", (int)path.size, path.data);
-    found = find_beginning(s, bytes_view(&directory));
-    bytes_clear(&directory);
-    return found;
+    return find_beginning(s, bytes_view(&directory));
 }
 
 void spellings_clear(struct spellings *s)

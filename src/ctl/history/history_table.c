@@ -74,13 +74,10 @@ static bool is_binary(const json_t *record)
 
 static size_t binary_size(const json_t *record)
 {
-    struct bytes value;
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
 
-    bytes_init(&value, BYTES_NO_LIMIT);
     (void)base64_decode(&value, field_view(record, "value_base64"));
-    const size_t size = value.size;
-    bytes_clear(&value);
-    return size;
+    return value.size;
 }
 
 static bool gets_diff(const struct history_table *table, const json_t *change)

@@ -106,7 +106,7 @@ static void search_segment(const struct pending *p, struct archive_scan *scan, c
 
 static void copy_record(struct search_row *row, const struct record *record, struct spool *spool)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     jsonl_append_head(&line, record);
     jsonl_append_details(&line, &(struct key_change){.kind = KEY_SET, .record = *record});
@@ -114,7 +114,6 @@ static void copy_record(struct search_row *row, const struct record *record, str
     row->source = PREVIOUS_IN_SPOOL;
     row->previous = (struct line_place){.offset = spool->appended, .size = (uint32_t)line.size};
     spool_append(spool, bytes_view(&line));
-    bytes_clear(&line);
 }
 
 static void read_base(const struct pending *p, struct reader *base, const struct archive_name *name,

@@ -270,7 +270,7 @@ static bool lacks_admin_permission(struct client *client)
 /* Prints the commands that restore the prefixes from a backup older than `before`. */
 static void print_restore_commands(struct ctl *ctl, const char *before, const struct operand *prefixes, size_t count)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     append_archive_advice(&text, before);
     if (lacks_admin_permission(&ctl->client))
@@ -282,7 +282,6 @@ static void print_restore_commands(struct ctl *ctl, const char *before, const st
     end_command(&text, before);
     append_restores(&text, &ctl->args, before, prefixes, count);
     fwrite(text.data, 1, text.size, stderr);
-    bytes_clear(&text);
 }
 
 static struct when when_of_revision(uint64_t revision)

@@ -8,7 +8,7 @@
 static void add_entry(struct tree *t, struct tree_node *mapping, const struct tree_node *entry)
 {
     const struct tree_node *key = tree_find_scalar(entry, "key"), *encoded = tree_find_scalar(entry, "value");
-    struct bytes decoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t decoded = {.limit = BYTES_NO_LIMIT};
 
     if (key == NULL || encoded == NULL)
         source_refuse(&t->source, entry->line, "the entry lacks \"key\" or \"value\": " ADVICE);
@@ -17,7 +17,6 @@ static void add_entry(struct tree *t, struct tree_node *mapping, const struct tr
     if (!base64_decode(&decoded, encoded->text))
         source_error(&t->source, encoded->line, "the value is not base64: " ADVICE);
     const struct tree_node *value = tree_new_scalar(t, bytes_view(&decoded), encoded->line);
-    bytes_clear(&decoded);
     tree_add_child(t, mapping, (struct tree_child){.name = key, .value = value});
 }
 

@@ -26,15 +26,13 @@ bool import_is_etcd(const struct source *s)
 static const struct tree_node *decode_field(struct tree *t, const struct tree_node *entry, const char *name)
 {
     const struct tree_node *encoded = tree_find_scalar(entry, name);
-    struct bytes decoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t decoded = {.limit = BYTES_NO_LIMIT};
 
     if (encoded == NULL)
         return tree_new_node(t, TREE_SCALAR, entry->line);
     if (!base64_decode(&decoded, encoded->text))
         source_refuse(&t->source, encoded->line, "a %s is not base64: " ADVICE, name);
-    const struct tree_node *scalar = tree_new_scalar(t, bytes_view(&decoded), encoded->line);
-    bytes_clear(&decoded);
-    return scalar;
+    return tree_new_scalar(t, bytes_view(&decoded), encoded->line);
 }
 
 static bool has_other_text(const struct tree_node *mapping, const char *name, const char *text)

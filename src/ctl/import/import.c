@@ -79,14 +79,13 @@ static void fill_transaction(struct large_txn *txn, const struct source *source,
 
 static void print_keys(const struct tree_node *keys)
 {
-    struct bytes lines = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t lines = {.limit = BYTES_NO_LIMIT};
 
     for (size_t i = 0; i < keys->count; i++) {
         key_encode(&lines, keys->children[i].name->text);
         bytes_append_char(&lines, '\n');
     }
     output_write(&lines);
-    bytes_clear(&lines);
 }
 
 static int compare_with_name(const void *key, const void *child)

@@ -118,7 +118,7 @@ static char unescape(char c)
 /* Parses up to the end of the entry, or up to one of the `terminators` without a backslash. */
 static const struct tree_node *parse_text(struct parser *p, struct cursor *c, const char *terminators)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     while (*c->at != '\0' && strchr(terminators, *c->at) == NULL) {
         if (c->at[0] != '\\')
@@ -130,9 +130,7 @@ static const struct tree_node *parse_text(struct parser *p, struct cursor *c, co
     }
     if (!text_is_utf8(bytes_view(&text)))
         source_error(&p->tree->source, c->line, "an escape is half of a surrogate pair: add the other half");
-    const struct tree_node *scalar = tree_new_scalar(p->tree, bytes_view(&text), c->line);
-    bytes_clear(&text);
-    return scalar;
+    return tree_new_scalar(p->tree, bytes_view(&text), c->line);
 }
 
 /* ---- entries ---- */

@@ -17,7 +17,7 @@
 [[gnu::format(printf, 4, 0)]]
 static void report(const char *effect, const struct source *s, size_t line, const char *format, va_list arguments)
 {
-    struct bytes message = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t message = {.limit = BYTES_NO_LIMIT};
     char *cause = NULL;
 
     CHECK_ALLOC(vasprintf(&cause, format, arguments) >= 0);
@@ -25,7 +25,6 @@ static void report(const char *effect, const struct source *s, size_t line, cons
     bytes_printf(&message, ", line %zu: ", line);
     visible_append(&message, view_of_text(cause));
     warnx("%s: %.*s", effect, (int)message.size, message.data);
-    bytes_clear(&message);
     free(cause);
 }
 
@@ -164,7 +163,7 @@ static void set_text(struct source *s, struct view rest)
 
 void source_open(struct source *s, const char *path, enum source_encodings encodings)
 {
-    struct bytes converted = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t converted = {.limit = BYTES_NO_LIMIT};
     struct spool file;
 
     spool_open_file(&file, path);
@@ -186,7 +185,6 @@ void source_open(struct source *s, const char *path, enum source_encodings encod
         text = bytes_view(&converted);
     }
     set_text(s, text);
-    bytes_clear(&converted);
     spool_close(&file);
 }
 

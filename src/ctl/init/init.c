@@ -142,17 +142,17 @@ int run_init(struct ctl *ctl)
 static struct bytes read_common_file(const struct setup *s, const char *name)
 {
     const struct path first = path_of(s->machines.all[0].directory, name);
-    struct bytes content = {.limit = BYTES_NO_LIMIT}, other = {.limit = BYTES_NO_LIMIT};
+    struct bytes content = {.limit = BYTES_NO_LIMIT};
 
     draft_read(s->draft, first.text, &content);
     for (unsigned i = 1; i < s->machines.count; i++) {
         const struct path path = path_of(s->machines.all[i].directory, name);
+        bytes_auto_t other = {.limit = BYTES_NO_LIMIT};
 
         draft_read(s->draft, path.text, &other);
         if (!view_equal(bytes_view(&content), bytes_view(&other)))
             errx(EXIT_LOCAL_ERROR, "%s and %s differ in %s: copy the correct file over the other", first.text,
                  path.text, s->dir);
-        bytes_clear(&other);
     }
     return content;
 }
@@ -175,13 +175,12 @@ static struct bytes read_added_options(const struct setup *s, const struct machi
 static void update_options(struct setup *s, const struct machine *m)
 {
     const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     const struct view old = setup_read_text(s, path.text, &buffer);
 
     if (!layout_update_options(old, &s->machines, draft_replace_file(s->draft, path.text)))
         warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: change its list of members by hand", s->dir,
               path.text);
-    bytes_clear(&buffer);
 }
 
 /* Writes s->machines into the options of those `present`, and into each list of servers. */
@@ -366,7 +365,7 @@ static void renew_machines(struct setup *s, const struct arguments *args)
 static void renew_clients(struct setup *s, const struct arguments *args)
 {
     struct view clients = bytes_view(&s->clients);
-    struct bytes renewed = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t renewed = {.limit = BYTES_NO_LIMIT};
 
     for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients)) {
         if (is_chosen(args, name)) {
@@ -380,7 +379,6 @@ static void renew_clients(struct setup *s, const struct arguments *args)
     if (renewed.size > 0)
         steps_say(&s->steps, "If a client uses a copy of its directory, give it the new " LAYOUT_CERTIFICATE ":%.*s",
                   (int)renewed.size, (const char *)renewed.data);
-    bytes_clear(&renewed);
 }
 
 int run_init_renew(struct ctl *ctl)

@@ -239,13 +239,11 @@ void ca_unlist(const struct ca *a, struct view certificates, struct bytes *out)
 
 bool ca_is_listed(const struct ca *a, struct view certificates)
 {
-    struct bytes others = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t others = {.limit = BYTES_NO_LIMIT};
 
     ca_unlist(a, certificates, &others);
 
-    const bool is_listed = others.size < certificates.size;
-    bytes_clear(&others);
-    return is_listed;
+    return others.size < certificates.size;
 }
 
 bool ca_has_signed(const struct ca *a, struct view certificates)
@@ -288,7 +286,7 @@ static void certify(const struct ca *a, const struct subject *s, time_t end, str
 void ca_certify_server(const struct ca *a, const char *name, const struct server_hosts *hosts, time_t end,
                        struct bytes *out)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
 
     for (unsigned i = 0; i < hosts->count; i++) {
         const char *host = hosts->all[i].host;
@@ -297,7 +295,6 @@ void ca_certify_server(const struct ca *a, const char *name, const struct server
     }
     bytes_append_char(&list, '\0');
     certify(a, &(struct subject){.name = name, .purpose = "serverAuth", .hosts = (const char *)list.data}, end, out);
-    bytes_clear(&list);
 }
 
 void ca_certify_client(const struct ca *a, const char *name, time_t end, struct bytes *out)

@@ -245,12 +245,10 @@ struct bytes *draft_replace_file(struct draft *d, const char *name)
 
 static bool has_content(const struct draft *d, const char *name, struct view content)
 {
-    struct bytes old = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t old = {.limit = BYTES_NO_LIMIT};
 
     draft_read(d, name, &old);
-    const bool is_equal = view_equal(bytes_view(&old), content);
-    bytes_clear(&old);
-    return is_equal;
+    return view_equal(bytes_view(&old), content);
 }
 
 static bool has_parent(const struct draft *d, const char *name)

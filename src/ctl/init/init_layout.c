@@ -153,7 +153,7 @@ static bool is_inherited(struct setting s, const struct machines *present, const
 void layout_inherit_options(const struct machines *current, const struct view *files, struct bytes *out)
 {
     for (unsigned i = 0; i < current->count; i++) {
-        struct bytes original = {.limit = BYTES_NO_LIMIT};
+        bytes_auto_t original = {.limit = BYTES_NO_LIMIT};
         struct view rest = files[i];
 
         layout_write_options(&current->all[i], current, &original);
@@ -170,7 +170,6 @@ void layout_inherit_options(const struct machines *current, const struct view *f
                 bytes_printf(out, "%.*s=%.*s\n", (int)s.name.size, (const char *)s.name.data, (int)s.value.size,
                              (const char *)s.value.data);
         }
-        bytes_clear(&original);
     }
 }
 
@@ -234,7 +233,7 @@ static void end_last_line(struct bytes *file)
 void layout_set_option(struct bytes *file, const char *name, const char *value)
 {
     const struct setting old = find_setting(bytes_view(file), name);
-    struct bytes quoted = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t quoted = {.limit = BYTES_NO_LIMIT};
 
     quote_value(value, &quoted);
     if (!view_equal(old.value, bytes_view(&quoted))) {
@@ -243,7 +242,6 @@ void layout_set_option(struct bytes *file, const char *name, const char *value)
         end_last_line(file);
         bytes_printf(file, "%s=%.*s\n", name, (int)quoted.size, (const char *)quoted.data);
     }
-    bytes_clear(&quoted);
 }
 
 void layout_default_option(struct bytes *file, const char *name, const char *value)

@@ -98,11 +98,10 @@ static void take_rclone_config(struct setup *s, const char *given, struct upload
 
 static void put_remote(struct setup *s, const char *remote)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&line, "%s\n", remote);
     draft_put_file(s->draft, LAYOUT_REMOTE, bytes_view(&line));
-    bytes_clear(&line);
 }
 
 /* ---- the machines ---- */
@@ -110,14 +109,12 @@ static void put_remote(struct setup *s, const char *remote)
 static void equip_member(struct setup *s, const struct uploads *u, const struct machine *m)
 {
     const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
-    struct bytes buffer, options = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {}, options = {.limit = BYTES_NO_LIMIT};
     const struct view old = setup_read_text(s, path.text, &buffer);
 
     bytes_append(&options, old.data, old.size);
     uploads_equip_member(s, u, m, &options);
     draft_put_file(s->draft, path.text, bytes_view(&options));
-    bytes_clear(&options);
-    bytes_clear(&buffer);
 }
 
 static struct machine choose_archiver_machine(const struct setup *s, const char *given)
@@ -188,7 +185,7 @@ static void introduce(struct setup *s, const struct uploads *u)
 
 static void add_member_steps(struct setup *s, const struct uploads *u)
 {
-    struct bytes files = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t files = {.limit = BYTES_NO_LIMIT};
 
     bytes_append_text(&files, LAYOUT_OPTIONS " " LAYOUT_RECIPIENTS);
     if (u->rclone_config.size > 0)
@@ -199,7 +196,6 @@ static void add_member_steps(struct setup *s, const struct uploads *u)
         bytes_append_text(&files, " " LAYOUT_USERS);
     bytes_append_char(&files, '\0');
     steps_enable_uploads(&s->steps, &s->machines, (const char *)files.data, uploads_kind(u));
-    bytes_clear(&files);
 }
 
 static int set_up_uploads(const struct arguments *args)

@@ -79,7 +79,7 @@ static void exit_without_age(void)
 
 static void generate_pair(struct setup *s, struct bytes *out)
 {
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
 
     if (run_keygen(NULL, "/dev/null", &key) == KEYGEN_MISSING)
         exit_without_age();
@@ -92,7 +92,6 @@ static void generate_pair(struct setup *s, struct bytes *out)
     if (out->size == 0 || !contains(bytes_view(&key), view_of_text("\nAGE-SECRET-KEY-")))
         errx(EXIT_LOCAL_ERROR, "age-keygen has produced no key: run it to see the cause");
     draft_put_file(s->draft, LAYOUT_OFFSITE_KEY, bytes_view(&key));
-    bytes_clear(&key);
 }
 
 static void use_private_key(const struct setup *s, struct bytes *out)
@@ -113,13 +112,12 @@ static void use_private_key(const struct setup *s, struct bytes *out)
 /* A private key with a passphrase cannot be compared. */
 static void compare_keys(const struct setup *s, struct view recipients)
 {
-    struct bytes own = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t own = {.limit = BYTES_NO_LIMIT};
     bool is_listed = derive_public_keys(s, &own) != KEYGEN_DONE;
 
     for (struct view rest = bytes_view(&own); rest.size > 0;)
         if (contains(recipients, text_cut(&rest, '\n')))
             is_listed = true;
-    bytes_clear(&own);
     if (!is_listed)
         errx(EXIT_LOCAL_ERROR,
              "%s/" LAYOUT_OFFSITE_KEY " could not decrypt the uploads: add the output of age-keygen -y for it to "
@@ -141,7 +139,7 @@ static bool has_private_key(struct view text)
 
 void recipients_read(const struct setup *s, struct bytes *out)
 {
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     struct view rest = setup_read_text(s, LAYOUT_RECIPIENTS, &buffer);
 
     if (has_private_key(rest))
@@ -157,7 +155,6 @@ void recipients_read(const struct setup *s, struct bytes *out)
                  number);
         bytes_printf(out, "%.*s\n", (int)line.size, (const char *)line.data);
     }
-    bytes_clear(&buffer);
     if (out->size == 0)
         errx(EXIT_LOCAL_ERROR, "%s/" LAYOUT_RECIPIENTS " has no public key: add one, or delete the file", s->dir);
 }

@@ -86,7 +86,7 @@ void remote_write_drop_in(const char *path, struct bytes *out)
 
 void remote_read_config(const char *file, struct bytes *out)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     uint8_t *data = bytes_reserve(&buffer, INIT_RCLONE_CONFIG_MAX_BYTES + 1);
     FILE *stream = fopen(file, "re");
 
@@ -108,7 +108,6 @@ void remote_read_config(const char *file, struct bytes *out)
     for (size_t i = 0; i < text.size; i++)
         if (text.data[i] != '\r')
             bytes_append_char(out, (char)text.data[i]);
-    bytes_clear(&buffer);
 }
 
 void remote_check_config(const char *remote, const char *file, struct view config)

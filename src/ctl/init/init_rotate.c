@@ -34,55 +34,44 @@ struct rotation {
 
 static void load_saved_ca(const struct setup *s, const char *name, struct ca *out)
 {
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     const struct view text = setup_read_text(s, name, &buffer);
     struct why why;
 
     if (ca_load(out, text, text, &why) != 0)
         errx(EXIT_LOCAL_ERROR, "%s/%s: %s; restore that file", s->dir, name, why.text);
-    bytes_clear(&buffer);
 }
 
 static void save_ca(struct setup *s, const char *name, const struct ca *a)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     ca_write_certificate(a, &text);
     ca_write_key(a, &text);
     draft_put_file(s->draft, name, bytes_view(&text));
-    bytes_clear(&text);
 }
 
 static bool is_trusted_in(const struct setup *s, const char *file, const struct ca *a)
 {
-    struct bytes buffer;
-    const bool is_listed = ca_is_listed(a, setup_read_text(s, file, &buffer));
-
-    bytes_clear(&buffer);
-    return is_listed;
+    bytes_auto_t buffer = {};
+    return ca_is_listed(a, setup_read_text(s, file, &buffer));
 }
 
 /* Returns whether the file has a CA besides the one that signs. */
 static bool has_other_ca(const struct setup *s, const char *file)
 {
     static const char mark[] = "-----BEGIN";
-    struct bytes buffer, others = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {}, others = {.limit = BYTES_NO_LIMIT};
 
     ca_unlist(&s->ca, setup_read_text(s, file, &buffer), &others);
 
-    const bool has_other = others.size > 0 && memmem(others.data, others.size, mark, strlen(mark)) != NULL;
-    bytes_clear(&others);
-    bytes_clear(&buffer);
-    return has_other;
+    return others.size > 0 && memmem(others.data, others.size, mark, strlen(mark)) != NULL;
 }
 
 static bool is_certified_by(const struct setup *s, const char *directory, const struct ca *a)
 {
-    struct bytes buffer;
-    const bool has_signed = ca_has_signed(a, setup_read_text(s, path_of(directory, LAYOUT_CERTIFICATE).text, &buffer));
-
-    bytes_clear(&buffer);
-    return has_signed;
+    bytes_auto_t buffer = {};
+    return ca_has_signed(a, setup_read_text(s, path_of(directory, LAYOUT_CERTIFICATE).text, &buffer));
 }
 
 /* After a crash at the beginning of a rotation, one of the two files is from the previous one. */
@@ -145,7 +134,7 @@ static void require_of_members(const struct rotation *r, enum probe_goal goal, c
 
 static void add_new_ca(struct rotation *r, const char *file)
 {
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     const struct view text = setup_read_text(r->s, file, &buffer);
 
     if (!ca_is_listed(&r->new_ca, text)) {
@@ -156,12 +145,11 @@ static void add_new_ca(struct rotation *r, const char *file)
             bytes_append_char(out, '\n');
         ca_write_certificate(&r->new_ca, out);
     }
-    bytes_clear(&buffer);
 }
 
 static void remove_old_ca(struct rotation *r, const char *file)
 {
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     const struct view text = setup_read_text(r->s, file, &buffer);
 
     if (!ca_is_listed(&r->new_ca, text)) {
@@ -170,7 +158,6 @@ static void remove_old_ca(struct rotation *r, const char *file)
     }
     if (ca_is_listed(&r->old_ca, text))
         ca_unlist(&r->old_ca, text, draft_replace_file(r->s->draft, file));
-    bytes_clear(&buffer);
 }
 
 static void edit_each_ca_file(struct rotation *r, void (*edit)(struct rotation *r, const char *file))
@@ -224,7 +211,7 @@ static void tell_to_send(struct rotation *r, const char *file)
 {
     struct setup *s = r->s;
     struct view clients = bytes_view(&s->clients);
-    struct bytes names = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t names = {.limit = BYTES_NO_LIMIT};
 
     steps_copy(&s->steps, &s->machines, file);
     for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients)) {
@@ -238,7 +225,6 @@ static void tell_to_send(struct rotation *r, const char *file)
               "If a client uses a copy of its directory, give it the new %s. Restart the programs that\n"
               "read that file only once. The clients are:%s",
               file, (const char *)names.data);
-    bytes_clear(&names);
 }
 
 /* ---- the phases ---- */

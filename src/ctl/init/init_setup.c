@@ -148,7 +148,7 @@ struct view setup_read_text(const struct setup *s, const char *name, struct byte
 
 void setup_load_ca(struct setup *s)
 {
-    struct bytes key, certificate;
+    bytes_auto_t key = {}, certificate = {};
     const struct view key_text = setup_read_text(s, LAYOUT_CA_KEY, &key);
     const struct view certificate_text = setup_read_text(s, LAYOUT_CA, &certificate);
     struct why why;
@@ -156,15 +156,13 @@ void setup_load_ca(struct setup *s)
     if (ca_load(&s->ca, key_text, certificate_text, &why) != 0)
         errx(EXIT_LOCAL_ERROR, "%s: %s; restore the original " LAYOUT_CA_KEY " and " LAYOUT_CA, s->dir, why.text);
     bytes_append(&s->trusted, certificate_text.data, certificate_text.size);
-    bytes_clear(&key);
-    bytes_clear(&certificate);
 }
 
 /* A machine whose directory was deleted has left the cluster. */
 static void load_machines(struct setup *s)
 {
     const struct path source = path_of(s->dir, LAYOUT_SERVERS);
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     struct view list = setup_read_text(s, LAYOUT_SERVERS, &buffer);
 
     for (struct view word = text_word(&list, SETUP_SEPARATORS); word.size > 0;
@@ -176,17 +174,15 @@ static void load_machines(struct setup *s)
         else
             (void)machines_add(&s->gone, &m, NULL);
     }
-    bytes_clear(&buffer);
     if (s->machines.count == 0)
         errx(EXIT_LOCAL_ERROR, "all machine directories are missing from %s: restore them", source.text);
 }
 
 static void load_aliases(struct setup *s)
 {
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
 
     setup_take_aliases(s, path_of(s->dir, LAYOUT_ALIASES).text, setup_read_text(s, LAYOUT_ALIASES, &buffer));
-    bytes_clear(&buffer);
 }
 
 bool setup_is_client(const struct setup *s, const char *name)
@@ -284,7 +280,7 @@ void setup_add_client_files(struct setup *s, const char *name)
 void setup_admit(struct setup *s, const struct machine *m, const struct new_user *user)
 {
     const struct path path = path_of(m->directory, LAYOUT_USERS);
-    struct bytes users = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t users = {.limit = BYTES_NO_LIMIT};
 
     draft_read(s->draft, path.text, &users);
     switch (init_users_find(bytes_view(&users), user)) {
@@ -299,5 +295,4 @@ void setup_admit(struct setup *s, const struct machine *m, const struct new_user
         *draft_replace_file(s->draft, path.text) = bytes_move(&users);
         break;
     }
-    bytes_clear(&users);
 }

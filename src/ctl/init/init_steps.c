@@ -440,7 +440,7 @@ void steps_run_init(struct steps *s, const char *words)
 void steps_print_text(const struct steps *s, time_t end)
 {
     const struct timestamp expiry = timestamp_of((uint64_t)end * 1000);
-    struct bytes renewal = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t renewal = {.limit = BYTES_NO_LIMIT};
 
     output_write(&s->text);
     if (end == 0)
@@ -449,7 +449,6 @@ void steps_print_text(const struct steps *s, time_t end)
     append_dir_option(s, &renewal);
     bytes_append_char(&renewal, '\n');
     output_write(&renewal);
-    bytes_clear(&renewal);
 }
 
 void steps_print_json(const struct steps *s, time_t end)

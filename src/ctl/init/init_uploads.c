@@ -21,12 +21,11 @@
 /* The caller frees the result. */
 static char *read_line(const struct setup *s, const char *name)
 {
-    struct bytes buffer;
+    bytes_auto_t buffer = {};
     const struct view line = text_trim(setup_read_text(s, name, &buffer), "\r\n");
     char *text = xmalloc(line.size + 1);
 
     CHECK(text_copy(text, line.size + 1, line) == 0);
-    bytes_clear(&buffer);
     return text;
 }
 
@@ -70,7 +69,7 @@ enum upload_kind uploads_kind(const struct uploads *u)
 
 static void put_files(struct setup *s, const struct uploads *u, const char *directory)
 {
-    struct bytes drop_in = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t drop_in = {.limit = BYTES_NO_LIMIT};
 
     draft_put_file(s->draft, path_of(directory, LAYOUT_RECIPIENTS).text, bytes_view(&u->recipients));
     if (u->rclone_config.size > 0)
@@ -79,7 +78,6 @@ static void put_files(struct setup *s, const struct uploads *u, const char *dire
         return;
     remote_write_drop_in(u->remote, &drop_in);
     draft_put_file(s->draft, path_of(directory, LAYOUT_DROP_IN).text, bytes_view(&drop_in));
-    bytes_clear(&drop_in);
 }
 
 /* `place` is the directory of the files, as the program sees it. */
@@ -129,20 +127,19 @@ struct machine uploads_archiver_machine(const struct setup *s)
 /* Returns the options file, with the current members. */
 static struct bytes read_archiver_options(const struct setup *s)
 {
-    struct bytes options = {.limit = BYTES_NO_LIMIT}, servers = {.limit = BYTES_NO_LIMIT}, buffer;
+    struct bytes options = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t servers = {.limit = BYTES_NO_LIMIT}, buffer = {};
 
     if (draft_finds(s->draft, ARCHIVER_OPTIONS)) {
         const struct view old = setup_read_text(s, ARCHIVER_OPTIONS, &buffer);
 
         bytes_append(&options, old.data, old.size);
-        bytes_clear(&buffer);
     } else {
         bytes_append_text(&options, "# The archiver's options, from raftctl init: see raftd-recovery(7).\n");
     }
     machines_format(&s->machines, &servers);
     bytes_append_char(&servers, '\0');
     layout_set_option(&options, "RAFTCTL_SERVERS", (const char *)servers.data);
-    bytes_clear(&servers);
     return options;
 }
 
@@ -159,7 +156,7 @@ static void warn_without_command(const struct setup *s, struct view options)
 void uploads_equip_archiver(struct setup *s, const struct uploads *u, const char *host)
 {
     const char *place = machines_are_local(&s->machines) ? "." : LAYOUT_ARCHIVER_PLACE;
-    struct bytes options = read_archiver_options(s), line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t options = read_archiver_options(s), line = {.limit = BYTES_NO_LIMIT};
 
     layout_default_option(&options, "RAFTCTL_CA", path_of(place, LAYOUT_CA).text);
     layout_default_option(&options, "RAFTCTL_CERT", path_of(place, LAYOUT_CERTIFICATE).text);
@@ -170,8 +167,6 @@ void uploads_equip_archiver(struct setup *s, const struct uploads *u, const char
     draft_put_file(s->draft, ARCHIVER_OPTIONS, bytes_view(&options));
     bytes_printf(&line, "%s\n", host);
     draft_put_file(s->draft, ARCHIVER_HOST, bytes_view(&line));
-    bytes_clear(&line);
-    bytes_clear(&options);
 }
 
 void uploads_restart_archiver(struct setup *s)
@@ -185,9 +180,8 @@ void uploads_update_archiver(struct setup *s)
 {
     if (!uploads_is_archiver(s, LAYOUT_ARCHIVER))
         return;
-    struct bytes options = read_archiver_options(s);
+    bytes_auto_t options = read_archiver_options(s);
 
     draft_put_file(s->draft, ARCHIVER_OPTIONS, bytes_view(&options));
-    bytes_clear(&options);
     uploads_restart_archiver(s);
 }

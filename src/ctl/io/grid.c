@@ -120,7 +120,7 @@ static void append_cell(struct bytes *line, struct view cell, enum alignment ali
 void grid_append(struct bytes *out, const struct grid *grid, unsigned width)
 {
     struct view cells = bytes_view(&grid->cells);
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
     unsigned widths[GRID_COLUMNS_MAX] = {};
 
     CHECK(grid->column_count > 0);
@@ -132,5 +132,4 @@ void grid_append(struct bytes *out, const struct grid *grid, unsigned width)
             append_cell(&line, text_cut(&cells, '\t'), grid->columns[i].alignment, widths[i]);
         grid_append_line(out, bytes_view(&line), width);
     }
-    bytes_clear(&line);
 }

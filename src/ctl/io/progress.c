@@ -49,7 +49,7 @@ void progress_update(struct progress *p, struct progress_count count)
 
 void progress_show_wait(struct progress *p, const char *text)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     if (!isatty(STDERR_FILENO))
         return;
@@ -59,7 +59,6 @@ void progress_show_wait(struct progress *p, const char *text)
     visible_append(&line, view_of_text(text));
     bytes_append_char(&line, '\0');
     rewrite(p, (const char *)line.data);
-    bytes_clear(&line);
 }
 
 void progress_erase(struct progress *p)

@@ -89,13 +89,12 @@ void visible_append(struct bytes *out, struct view text)
 
 struct why visible_message(struct view text)
 {
-    struct bytes escaped = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t escaped = {.limit = BYTES_NO_LIMIT};
     struct why message;
 
     visible_append(&escaped, view_of(text.data, MIN(text.size, sizeof message.text)));
     bytes_append_char(&escaped, '\0');
     why_printf(&message, "%s", (const char *)escaped.data);
-    bytes_clear(&escaped);
     return message;
 }
 

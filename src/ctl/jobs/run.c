@@ -34,23 +34,21 @@ struct program {
 
 static int execute(struct ctl *ctl)
 {
-    struct bytes environment = environment_read(ctl);
+    bytes_auto_t environment = environment_read(ctl);
     char **variables = environment_split(&environment);
 
     host_names_cancel();
     execvpe(ctl->args.command[0], ctl->args.command, variables);
     warn("%s", ctl->args.command[0]);
     free(variables);
-    bytes_clear(&environment);
     return EXIT_NO_COMMAND;
 }
 
 static void send_environment(struct follow *f)
 {
-    struct bytes environment = environment_read(f->ctl);
+    bytes_auto_t environment = environment_read(f->ctl);
 
     follow_output(f, bytes_view(&environment));
-    bytes_clear(&environment);
 }
 
 /* This function and the event handlers below return raftctl's exit status, or JOB_STILL_RUNNING. */

@@ -43,7 +43,7 @@ uint64_t from_read_key(const struct arguments *args, const struct operand *key, 
 
 void from_print_pairs(const struct arguments *args, const struct operand *prefix)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
     struct backup_file file;
     struct record r;
 
@@ -61,7 +61,6 @@ void from_print_pairs(const struct arguments *args, const struct operand *prefix
         jsonl_append_value(&line, &(struct jsonl_value){.value = r.value}, SIZE_MAX);
         print_bytes(&line);
     }
-    bytes_clear(&line);
     backup_file_close(&file);
 }
 
@@ -91,7 +90,7 @@ static void print_keys_as_json(struct backup_file *file, struct bytes *line)
 
 void from_print_keys(const struct arguments *args, const struct operand *prefix)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
     struct backup_file file;
 
     backup_file_open(&file, args->from, view_of_operand(prefix), BACKUP_TO_READ);
@@ -99,6 +98,5 @@ void from_print_keys(const struct arguments *args, const struct operand *prefix)
         print_keys_as_json(&file, &line);
     else
         print_keys_as_text(&file, &line);
-    bytes_clear(&line);
     backup_file_close(&file);
 }

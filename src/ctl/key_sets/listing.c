@@ -81,13 +81,12 @@ static void read_key(struct client *client, const struct operand *key, struct by
 
 void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *key)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     *l = (struct listing){};
     read_key(&ctl->client, key, &line);
     spool_open(&l->lines);
     spool_append(&l->lines, bytes_view(&line));
-    bytes_clear(&line);
     spool_map(&l->lines);
     l->reader = reader_of_view(l->lines.content);
 }
@@ -204,13 +203,12 @@ bool listing_is_directory_marker(const struct record *r)
 
 void listing_print_pair(const struct record *pair)
 {
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
 
     key_encode(&key, pair->key);
     printf("%.*s ", (int)key.size, (const char *)key.data);
     visible_print_quoted(pair->value, SIZE_MAX);
     putchar('\n');
-    bytes_clear(&key);
 }
 
 void listing_exit_without_keys(const struct operand *prefix)

@@ -369,7 +369,7 @@ static struct scan scan_new(struct view text)
 /* In UTF-16, a NUL separates the letters. */
 static bool has_secret_without_nuls(struct view value)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     for (size_t i = 0; i < value.size; i++)
         if (value.data[i] != '\0')
@@ -381,7 +381,6 @@ static bool has_secret_without_nuls(struct view value)
     for (size_t at = 0; at < text.size && !has_secret; at++)
         has_secret = s.is_secret[at];
     free(s.is_secret);
-    bytes_clear(&text);
     return has_secret;
 }
 

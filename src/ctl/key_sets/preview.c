@@ -39,24 +39,21 @@ static struct view shown_value(const struct arguments *args, struct view value, 
 
 void preview_print_diff(const struct arguments *args, struct diff_texts values)
 {
-    struct bytes before = {.limit = BYTES_NO_LIMIT}, after = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t before = {.limit = BYTES_NO_LIMIT}, after = {.limit = BYTES_NO_LIMIT};
 
     diff_print_as(values, (struct diff_texts){.before = shown_value(args, values.before, &before),
                                               .after = shown_value(args, values.after, &after)});
-    bytes_clear(&after);
-    bytes_clear(&before);
 }
 
 void preview_print_value(const struct arguments *args, struct view value)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     const struct view shown = shown_value(args, value, &buffer);
 
     if (view_equal(shown, value))
         visible_print_quoted(value, HISTORY_VALUE_CHARACTERS_MAX);
     else if (visible_print_beginning(shown, HISTORY_VALUE_CHARACTERS_MAX))
         fputs("...", stdout); /* the size would reveal the secret's length */
-    bytes_clear(&buffer);
 }
 
 void preview_init(struct preview *p, const struct arguments *args, const char *counterpart)

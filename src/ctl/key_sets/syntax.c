@@ -67,10 +67,9 @@ bool syntax_find_fault(const struct record *pair, struct why *fault)
 
 void syntax_warn(struct view key, const struct why *fault)
 {
-    struct bytes name = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t name = {.limit = BYTES_NO_LIMIT};
 
     key_encode(&name, key);
     output_flush();
     warnx("warning: the new value of %.*s is %s", (int)name.size, name.data, fault->text);
-    bytes_clear(&name);
 }

@@ -9,12 +9,11 @@
 
 static void print_command(FILE *out, const struct arguments *args, const char *subcommand, const struct operand *prefix)
 {
-    struct bytes command = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t command = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&command, "%s %s ", args->invocation, subcommand);
     operand_quote_prefix(&command, prefix);
     fwrite(command.data, 1, command.size, out);
-    bytes_clear(&command);
 }
 
 static bool offer_plan(const struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix)

@@ -139,7 +139,7 @@ int run_du(struct ctl *ctl)
 {
     struct operand prefix = operand_parse(ctl->args.operand_count > 0 ? ctl->args.operands[0] : "");
     const struct sizes_query query = query_of(&ctl->args, &prefix);
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     if (ctl->args.from != NULL)
         measure_backup(ctl->args.from, query, &text);
@@ -156,7 +156,6 @@ int run_du(struct ctl *ctl)
         print_quotas(json_object_get(result, "quotas"));
         warn_of_omissions(result);
     }
-    bytes_clear(&text);
     operand_clear(&prefix);
     return EXIT_DONE;
 }

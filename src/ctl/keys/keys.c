@@ -33,12 +33,10 @@ static void print_pair(const struct operand *key, const struct bytes *value, uin
         .value = bytes_view(value),
         .revision = revision,
     };
-    struct bytes line;
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
-    bytes_init(&line, BYTES_NO_LIMIT);
     jsonl_append(&line, &pair);
     output_write(&line);
-    bytes_clear(&line);
 }
 
 static void print_value(const struct bytes *value)
@@ -93,14 +91,13 @@ int run_get(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
     struct operand key = operand_parse(args->operands[0]);
-    struct bytes value = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
     const uint64_t revision = args->from != NULL ? from_read_key(args, &key, &value) : ask_for_key(ctl, &key, &value);
 
     if (args->json)
         print_pair(&key, &value, revision);
     else
         print_value(&value);
-    bytes_clear(&value);
     operand_clear(&key);
     return EXIT_DONE;
 }
@@ -220,7 +217,7 @@ static bool is_blank(struct view value)
 static void warn_of_emptied_key(struct ctl *ctl, const struct operand *key, uint64_t revision)
 {
     struct request get = {.reads_past = true};
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     http_set_path(&get.http, "/db/%s?at=%" PRIu64, key->encoded, revision - 1);
     const bool has_old_value = client_request(&ctl->client, &get) == OUTCOME_DONE;
@@ -237,7 +234,6 @@ static void warn_of_emptied_key(struct ctl *ctl, const struct operand *key, uint
         fprintf(stderr, "To see the old value: %s get -at %" PRIu64 " -- %.*s\n", ctl->args.invocation, revision - 1,
                 (int)text.size, text.data);
     }
-    bytes_clear(&text);
 }
 
 /* A failed filter in "get KEY | filter | put KEY" gives empty input. An empty operand is assumed to
@@ -259,9 +255,8 @@ static void warn_of_broken_value(struct ctl *ctl, const char *operand, struct vi
 int run_put(struct ctl *ctl)
 {
     const char *operand = ctl->args.operand_count > 1 ? ctl->args.operands[1] : "-";
-    struct bytes value;
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
 
-    bytes_init(&value, BYTES_NO_LIMIT);
     if (ctl->args.operand_count == 1 && isatty(STDIN_FILENO))
         prompt_for_value(ctl->args.operands[0]);
     if (strcmp(operand, "-") == 0)
@@ -273,7 +268,6 @@ int run_put(struct ctl *ctl)
         printf("{\"etag\":%" PRIu64 "}\n", ctl->client.response.etag);
     output_flush();
     warn_of_broken_value(ctl, operand, bytes_view(&value));
-    bytes_clear(&value);
     return EXIT_DONE;
 }
 

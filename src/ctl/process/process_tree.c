@@ -143,11 +143,10 @@ static bool belongs(const struct process_tree *f, const struct bytes *found, con
 /* Ids wrap around, so a child may come before its parent, and is then found by a further pass. */
 static void look(struct process_tree *f)
 {
-    struct bytes all, found;
+    struct bytes found = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t all = {.limit = BYTES_NO_LIMIT};
     size_t count_before = 0;
 
-    bytes_init(&all, BYTES_NO_LIMIT);
-    bytes_init(&found, BYTES_NO_LIMIT);
     list_all(&all);
     if (find(&all, f->job) == NULL)
         list_child(&all, f->job);
@@ -160,7 +159,6 @@ static void look(struct process_tree *f)
                 bytes_append(&found, p, sizeof *p);
         }
     } while (count_of(&found) > count_before);
-    bytes_clear(&all);
     bytes_clear(&f->processes);
     f->processes = found;
 }
@@ -233,7 +231,8 @@ bool process_tree_kill(struct process_tree *f)
  * child that has just exited is still listed, because the scan may have missed its orphans. */
 static void signal_new_children(struct bytes *children, int signal)
 {
-    struct bytes all = {.limit = BYTES_NO_LIMIT}, current = {.limit = BYTES_NO_LIMIT};
+    struct bytes current = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t all = {.limit = BYTES_NO_LIMIT};
 
     list_all(&all);
     for (size_t i = 0; i < count_of(&all); i++) {
@@ -245,7 +244,6 @@ static void signal_new_children(struct bytes *children, int signal)
             bytes_append(&current, p, sizeof *p);
         waitpid(p->id, NULL, WNOHANG);
     }
-    bytes_clear(&all);
     bytes_clear(children);
     *children = current;
 }
@@ -253,14 +251,12 @@ static void signal_new_children(struct bytes *children, int signal)
 bool process_tree_reap_children(int signal, uint64_t limit_ms)
 {
     const uint64_t until_ms = clock_now_ms() + limit_ms;
-    struct bytes children = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t children = {.limit = BYTES_NO_LIMIT};
 
     signal_new_children(&children, signal);
     while (children.size > 0 && clock_now_ms() < until_ms) {
         usleep(PROCESS_TREE_POLL_US);
         signal_new_children(&children, signal);
     }
-    const bool have_exited = children.size == 0;
-    bytes_clear(&children);
-    return have_exited;
+    return children.size == 0;
 }

@@ -63,7 +63,7 @@ static bool run_merge(struct comparison *x, size_t base, struct archive_point un
 /* A key is shown as in the change files, so that it can be searched for. */
 static void note_difference(struct comparison *x, const struct record *r, const char *difference)
 {
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
 
     if (x->differences++ > 0)
         return;
@@ -74,7 +74,6 @@ static void note_difference(struct comparison *x, const struct record *r, const 
     text_percent_encode(&key, r->key);
     why_printf(&x->first_difference, "the key %.*s%s %s", (int)MIN(key.size, PROOF_KEY_SHOWN_BYTES),
                (const char *)key.data, key.size > PROOF_KEY_SHOWN_BYTES ? "..." : "", difference);
-    bytes_clear(&key);
 }
 
 /* ---- the comparison ---- */

@@ -154,7 +154,7 @@ static void append_line(struct bytes *text, struct line line)
 
 enum err proof_results_save(const struct proof_results *r, const struct catalogue *c)
 {
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     append_line(&text, (struct line){"checked", r->checked, {r->checked_ms, r->modified_ns}});
     append_line(&text, (struct line){"proven", r->proven, {r->proof_ms, 0}});
@@ -164,9 +164,7 @@ enum err proof_results_save(const struct proof_results *r, const struct catalogu
             append_line(&text, (struct line){"range", r->ranges[i].base, {r->ranges[i].since, 0}});
     }
 
-    const enum err err = file_replace(path_of_results(c->directory).text, text.data, text.size);
-    bytes_clear(&text);
-    return err;
+    return file_replace(path_of_results(c->directory).text, text.data, text.size);
 }
 
 void proof_results_clear(struct proof_results *r)

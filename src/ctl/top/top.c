@@ -75,7 +75,7 @@ static void refresh(struct top *top)
 
 static void append_first_line(struct bytes *out, const struct top *top)
 {
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     if (top->is_outdated) {
         bytes_printf(&line, "NO RESPONSE for %u s: ", (unsigned)((clock_now_ms() - top->responded_ms) / 1000));
@@ -85,13 +85,12 @@ static void append_first_line(struct bytes *out, const struct top *top)
                      top_order_names[top->view.order], TOP_TABLES);
     }
     grid_append_line(out, bytes_view(&line), top->view.width);
-    bytes_clear(&line);
 }
 
 static void draw(struct top *top)
 {
     const struct screen_size size = screen_size();
-    struct bytes lines = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t lines = {.limit = BYTES_NO_LIMIT};
 
     /* Terminals differ in what they do after a character in their last column. */
     top->view.width = size.columns - 1;
@@ -99,7 +98,6 @@ static void draw(struct top *top)
     append_first_line(&lines, top);
     top_tables_append(&lines, top->activity, &top->view);
     screen_draw(bytes_view(&lines));
-    bytes_clear(&lines);
 }
 
 static void obey(struct top_view *view, int key)
@@ -134,13 +132,12 @@ static void show_until_quit(struct top *top)
 
 static void print_tables(struct top *top)
 {
-    struct bytes lines = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t lines = {.limit = BYTES_NO_LIMIT};
 
     top->view.width = GRID_ANY_WIDTH;
     top->view.height = TOP_ANY_HEIGHT;
     top_tables_append(&lines, top->activity, &top->view);
     output_write(&lines);
-    bytes_clear(&lines);
 }
 
 /* In ASCII, so that a name has no character which a terminal obeys. */

@@ -122,7 +122,7 @@ struct screen_size screen_size(void)
 void screen_draw(struct view lines)
 {
     const unsigned rows = screen_size().rows;
-    struct bytes out = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t out = {.limit = BYTES_NO_LIMIT};
 
     bytes_append_text(&out, HOME);
     for (unsigned row = 0; row < rows && lines.size > 0; row++) {
@@ -133,7 +133,6 @@ void screen_draw(struct view lines)
     }
     bytes_append_text(&out, CLEAR_BELOW);
     output_write(&out);
-    bytes_clear(&out);
 }
 
 int screen_await_key(uint64_t until_ms)

@@ -146,14 +146,13 @@ int run_user_add(struct ctl *ctl)
 
 static void offer_finish(const struct arguments *args, const char *name)
 {
-    struct bytes word = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t word = {.limit = BYTES_NO_LIMIT};
 
     if (name[0] == '-')
         bytes_append_text(&word, "-- ");
     shell_quote(&word, name);
     warnx("the old token is valid until you run: %s user rotate -finish %.*s", args->invocation, (int)word.size,
           word.data);
-    bytes_clear(&word);
 }
 
 int run_user_rotate(struct ctl *ctl)

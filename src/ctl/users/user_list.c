@@ -137,14 +137,13 @@ static void print_table(const json_t *response)
 {
     const json_t *users = json_object_get(response, "users");
     struct grid grid = {.column_count = COLUMN_COUNT, .cells.limit = BYTES_NO_LIMIT};
-    struct bytes table = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t table = {.limit = BYTES_NO_LIMIT};
 
     bytes_append_text(&grid.cells, HEADINGS);
     for (size_t i = 0; i < json_array_size(users); i++)
         add_row(&grid.cells, json_array_get(users, i), json_object_get(response, "roles"));
     grid_append(&table, &grid, GRID_ANY_WIDTH);
     output_write(&table);
-    bytes_clear(&table);
     bytes_clear(&grid.cells);
 }
 
@@ -161,7 +160,7 @@ static void report_rotation(const json_t *user, const json_t *response)
 {
     const json_t *age_ms = json_object_get(user, "old_token_last_use_ms");
     const json_t *unheard = json_object_get(response, "old_token_unheard");
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     if (age_ms == NULL)
         bytes_append_text(&text, "may be in use: the member that responded runs 0.4.0, which does not report it");
@@ -172,7 +171,6 @@ static void report_rotation(const json_t *user, const json_t *response)
     for (size_t i = 0; i < json_array_size(unheard); i++)
         add_item(&text, i == 0 ? "; it may be in use at members that did not report it: " : ", ", text_at(unheard, i));
     warnx("the old token of %s %.*s", field_text(user, "name"), (int)text.size, (const char *)text.data);
-    bytes_clear(&text);
 }
 
 static void report_tokens(const json_t *response)

@@ -29,12 +29,11 @@ void auth_handle_role_delete(struct rpc *r)
 
 static void change_permission(struct rpc *r, struct auth_change change, const struct auth_permission *permission)
 {
-    struct bytes permissions = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t permissions = {.limit = BYTES_NO_LIMIT};
 
     auth_permissions_append(&permissions, permission);
     change.permissions = bytes_view(&permissions);
     auth_write(r, change);
-    bytes_clear(&permissions);
 }
 
 void auth_handle_role_grant_permission(struct rpc *r)
@@ -101,7 +100,7 @@ void auth_handle_role_get(struct rpc *r)
 
 static void list_roles(struct rpc *r)
 {
-    struct bytes records = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t records = {.limit = BYTES_NO_LIMIT};
     struct auth_item role;
     struct view rest;
 
@@ -111,7 +110,6 @@ static void list_roles(struct rpc *r)
     rpc_respond(r, NULL);
     while (auth_update_take(&rest, &role))
         pb_encode(&r->response, etcd_roles_response, &(struct etcd_roles_response){.roles = role.record.name});
-    bytes_clear(&records);
 }
 
 static void after_list_barrier(struct rpc *r)

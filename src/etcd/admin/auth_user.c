@@ -129,14 +129,13 @@ void auth_handle_user_delete(struct rpc *r)
 
 static void change_role(struct rpc *r, struct auth_change change, struct view role)
 {
-    struct bytes roles = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t roles = {.limit = BYTES_NO_LIMIT};
 
     if (!may_change(r, change.name))
         return;
     auth_names_append(&roles, role);
     change.roles = bytes_view(&roles);
     auth_write(r, change);
-    bytes_clear(&roles);
 }
 
 void auth_handle_user_grant_role(struct rpc *r)

@@ -357,12 +357,11 @@ static void send_next_blob(struct rpc *r)
  * not. */
 static void use_etcd_format(struct rpc *r, struct backup_stream *s, enum backup_scope scope)
 {
-    struct bytes file_users = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t file_users = {.limit = BYTES_NO_LIMIT};
 
     if (scope == BACKUP_WITH_USERS)
         users_list_file(r->api->users, &file_users);
     service_backup_use_etcd_format(s->backup, bytes_view(&file_users), r->result);
-    bytes_clear(&file_users);
 }
 
 static void open_backup(struct rpc *r)

@@ -96,12 +96,11 @@ static void make_output_of_key(struct rpc *r)
     const struct txn_item end = {.kind = TXN_ITEM_RANGE_END,
                                  .count = record_exists(record) ? 1 : 0,
                                  .store_revision = r->result->store_revision};
-    struct bytes value = bytes_move(&r->fetched); /* record->value is a view of it */
+    bytes_auto_t value = bytes_move(&r->fetched); /* record->value is a view of it */
 
     if (record_exists(record) && !r->request.range.count_only)
         txn_output_add_record(&r->fetched, record);
     txn_output_add(&r->fetched, &end);
-    bytes_clear(&value);
 }
 
 static void after_key_read(struct rpc *r)

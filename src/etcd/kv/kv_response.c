@@ -176,7 +176,7 @@ static size_t append_in_order(struct response *response, const struct etcd_range
 static size_t append_sorted(struct response *response, const struct etcd_range_request *q, struct txn_item *end)
 {
     struct sorting sorting = {.request = q, .output = response->output};
-    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t array = {.limit = BYTES_NO_LIMIT};
     uint32_t *offsets = NULL;
     size_t count = 0;
 
@@ -197,7 +197,6 @@ static size_t append_sorted(struct response *response, const struct etcd_range_r
         append_kv(response, q, record);
         (void)bytes_discard(record.value.data, record.value.data + record.value.size);
     }
-    bytes_clear(&array);
     return count;
 }
 

@@ -120,14 +120,12 @@ static enum lease_keys read_keys(struct rpc *r, uint64_t id, const struct user *
  * attaches to it. So it loses the lease only together with its last write permission. */
 static bool is_writing_owner_of_file(const struct rpc *r)
 {
-    struct bytes ranges = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t ranges = {.limit = BYTES_NO_LIMIT};
 
     if (!r->lease_check.is_own || !is_of_file(r, r->caller.user.name))
         return false;
     users_list_ranges(r->api->users, &r->caller.user, PERMISSION_WRITE, &ranges);
-    const bool may_write = ranges.size > 0;
-    bytes_clear(&ranges);
-    return may_write;
+    return ranges.size > 0;
 }
 
 /* For the lease of r->lease_check; valid as the result of read_keys is. */

@@ -269,7 +269,7 @@ static enum err take_message(const struct pb_field *fields, struct view *json, s
 enum err message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
                            struct why *why)
 {
-    struct bytes prepared = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t prepared = {.limit = BYTES_NO_LIMIT};
     enum err err = prepare_body(json, values_max, &prepared, why);
     struct view rest = bytes_view(&prepared);
 
@@ -277,7 +277,6 @@ enum err message_from_json(const struct pb_field *fields, struct view json, size
         err = take_message(fields, &rest, out, why);
     if (err == 0 && rest.size > 0)
         err = refuse_body("more text follows it", why);
-    bytes_clear(&prepared);
     return err;
 }
 
@@ -285,7 +284,7 @@ enum err message_list_from_json(const struct pb_field *fields, struct view json,
                                 struct why *why)
 {
     static const struct pb_field item = {.number = 1, .type = PB_MESSAGE};
-    struct bytes prepared = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t prepared = {.limit = BYTES_NO_LIMIT};
     enum err err = prepare_body(json, values_max, &prepared, why);
     struct view rest = bytes_view(&prepared);
 
@@ -295,7 +294,6 @@ enum err message_list_from_json(const struct pb_field *fields, struct view json,
         err = take_message(fields, &rest, out, why);
         pb_close(out, opened);
     }
-    bytes_clear(&prepared);
     return err;
 }
 

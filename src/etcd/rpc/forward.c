@@ -38,7 +38,7 @@
 /* False: the message was not sent, as there is no link to that member or its queue is full. */
 static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envelope *message)
 {
-    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
     struct etcd_envelope head = *message;
     const bool is_response = message->from == 0;
     bool is_sent;
@@ -55,7 +55,6 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
     }
     is_sent = service_send(r->api->node, member, &encoded);
     r->etcd->needs_flush = true;
-    bytes_clear(&encoded);
     return is_sent;
 }
 
@@ -168,9 +167,8 @@ static void end_wait_for_response(struct rpc *r)
 static bool send_request(struct rpc *r)
 {
     struct rpc_forwarding *f = &r->forwarding;
-    struct bytes user = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t user = {.limit = BYTES_NO_LIMIT};
     struct etcd_envelope request;
-    bool is_sent;
 
     encode_user(r->api->users, &r->caller.user, &user);
     request = (struct etcd_envelope){
@@ -182,9 +180,7 @@ static bool send_request(struct rpc *r)
         .client = view_of_text(r->caller.ip),
         .message = bytes_view(&r->request_bytes),
     };
-    is_sent = send_message(r, f->leader, &request);
-    bytes_clear(&user);
-    return is_sent;
+    return send_message(r, f->leader, &request);
 }
 
 /* The count grows whenever a message to or from that member may have been lost with its link. */
@@ -456,7 +452,7 @@ static void take_response(struct etcd *e, const struct etcd_envelope *response)
 
 void forward_receive(struct etcd *e)
 {
-    struct bytes received = service_receive(e->api->node);
+    bytes_auto_t received = service_receive(e->api->node);
     struct view list = bytes_view(&received);
     struct view encoded;
     struct etcd_envelope message;
@@ -470,5 +466,4 @@ void forward_receive(struct etcd *e)
         else
             take_response(e, &message);
     }
-    bytes_clear(&received);
 }

@@ -9,7 +9,7 @@
 
 void rpc_note_denial(struct rpc *r, enum permission_type permission, struct view key)
 {
-    struct bytes reason = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t reason = {.limit = BYTES_NO_LIMIT};
 
     if (!users_is_authenticated(r->api->users, &r->caller.user)) {
         request_notes_deny_unauthenticated(&r->stats.notes, &r->caller.user);
@@ -17,7 +17,6 @@ void rpc_note_denial(struct rpc *r, enum permission_type permission, struct view
     }
     users_explain(r->api->users, &r->caller.user, permission, key, &reason);
     request_notes_deny(&r->stats.notes, bytes_view(&reason));
-    bytes_clear(&reason);
 }
 
 void rpc_note_failed_login(struct rpc *r, struct view name)

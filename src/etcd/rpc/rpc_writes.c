@@ -95,13 +95,12 @@ static void measure_span(struct rpc *r, const struct txn_step *read, struct key_
 
 static void measure_read(struct rpc *r, const struct txn_step *read)
 {
-    struct bytes end = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t end = {.limit = BYTES_NO_LIMIT};
 
     if (key_range_is_single(read)) {
         bytes_append(&end, read->key.data, read->key.size);
         bytes_append_char(&end, '\0');
         measure_span(r, read, (struct key_span){read->key, bytes_view(&end)});
-        bytes_clear(&end);
     } else if (!key_range_is_empty(read)) {
         measure_span(r, read, (struct key_span){read->key, read->end});
     }

@@ -267,24 +267,22 @@ static size_t values_max(const struct rpc *r)
 
 static enum err add_one_request(struct rpc *r, struct view json, struct why *why)
 {
-    struct bytes message = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t message = {.limit = BYTES_NO_LIMIT};
     const enum err err = message_from_json(r->method->request, json, values_max(r), &message, why);
 
     if (err == 0)
         rpc_add_request(r, bytes_view(&message));
-    bytes_clear(&message);
     return err;
 }
 
 static enum err add_many_requests(struct rpc *r, struct view json, struct why *why)
 {
-    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
     const enum err err = message_list_from_json(r->method->request, json, values_max(r), &list, why);
     struct view rest = bytes_view(&list), message;
 
     while (err == 0 && pb_take(&rest, &message))
         rpc_add_request(r, message);
-    bytes_clear(&list);
     return err;
 }
 

@@ -160,13 +160,12 @@ static void append_json_head(struct view fields, struct bytes *out)
 
 static void write_json_record(struct writer *w, const struct record *record)
 {
-    struct bytes fields = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t fields = {.limit = BYTES_NO_LIMIT};
     struct bytes *out = w->window.out;
     unsigned last_field = 0;
 
     append_all_but_value(&fields, record);
     message_part_to_json(etcd_key_value, bytes_view(&fields), &last_field, out);
-    bytes_clear(&fields);
     if (record->value.size > 0) {
         bytes_append_text(out, ",\"value\":\"");
         write_value_in_base64(w, record->value);

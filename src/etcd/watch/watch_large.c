@@ -125,7 +125,7 @@ static void begin_response(struct range_watch *w)
     const struct watch_encoding *encoding = encoding_of(w);
     struct large_revision *l = w->large;
     struct rpc *r = w->stream->rpc;
-    struct bytes head = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t head = {.limit = BYTES_NO_LIMIT};
 
     l->left_bytes = *size_of_response(l, l->begun_count);
     l->begun_count++;
@@ -135,7 +135,6 @@ static void begin_response(struct range_watch *w)
     bytes_clear(&r->response);
     rpc_begin_encoded(r, head.size + l->left_bytes + strlen(encoding->tail));
     bytes_append(rpc_encoded_output(r), head.data, head.size);
-    bytes_clear(&head);
     watch_stream_record_response(w);
 }
 

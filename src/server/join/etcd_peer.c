@@ -16,7 +16,7 @@
 /* NULL: there was no valid response. etcd's IDs exceed the range of jansson's integers. */
 static json_t *fetch(enum join_port port, struct http_call call)
 {
-    struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
+    bytes_auto_t body = {.limit = HTTP_RESPONSE_BODY_MAX};
     const struct view none = view_of_text("");
     const bool uses_peer_tls = port == JOIN_PEER_PORT && peer_tls_is_enabled();
     const int status = uses_peer_tls ? http_call_peer(&call, none, &body, NULL) : http_call(&call, none, &body, NULL);
@@ -24,7 +24,6 @@ static json_t *fetch(enum join_port port, struct http_call call)
 
     if (status == 200 && body.size > 0 && text_json_depth(bytes_view(&body)) <= PEER_HTTP_BRACKETS_MAX)
         json = json_loadb((const char *)body.data, body.size, JSON_DECODE_INT_AS_REAL, NULL);
-    bytes_clear(&body);
     return json;
 }
 

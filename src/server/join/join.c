@@ -62,7 +62,7 @@ static const char *message_of(json_t *response, const char *body)
 static json_t *call_at(enum join_port port, struct http_call *c, json_t *request, int *status, struct why *why)
 {
     char *text = json_dumps(request, JSON_COMPACT), at[ADDRESS_MAX];
-    struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX + 1};
+    bytes_auto_t body = {.limit = HTTP_RESPONSE_BODY_MAX + 1};
     json_auto_t *response = NULL;
     const char *line = NULL;
 
@@ -81,7 +81,6 @@ static json_t *call_at(enum join_port port, struct http_call *c, json_t *request
     }
     json_decref(request);
     free(text);
-    bytes_clear(&body);
     return *status / 100 == 2 ? json_incref(response) : NULL;
 }
 

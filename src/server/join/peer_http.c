@@ -294,7 +294,7 @@ static void append_response(struct bytes *out, const struct response *a, const c
 static void send_response(const struct pending_connection *c, const struct response *a, struct socket_wait w)
 {
     char *json = json_dumps(a->json, JSON_COMPACT);
-    struct bytes out = {.limit = HTTP_RESPONSE_BODY_MAX};
+    bytes_auto_t out = {.limit = HTTP_RESPONSE_BODY_MAX};
 
     if (json != NULL)
         append_response(&out, a, "", json);
@@ -302,7 +302,6 @@ static void send_response(const struct pending_connection *c, const struct respo
         append_response(&out, a, "raftd: ", a->text);
     if (tls_write_all(c->tls, c->fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
         socket_drain(c->fd, w.wake);
-    bytes_clear(&out);
     free(json);
 }
 

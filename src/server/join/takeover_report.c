@@ -117,7 +117,7 @@ enum err takeover_report_fetch(struct node *n, struct address to, struct takeove
 {
     const struct secret secret = node_secret(n);
     struct http_call call = {"POST", "/cluster/takeover", to, &secret, clock_now_ms() + JOIN_QUERY_MS};
-    struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
+    bytes_auto_t body = {.limit = HTTP_RESPONSE_BODY_MAX};
     char request[sizeof "{\"peer\":\"\"}" + ADDRESS_MAX];
     enum err err = 0;
 
@@ -132,7 +132,6 @@ enum err takeover_report_fetch(struct node *n, struct address to, struct takeove
         err = why_set(why, ERR_PERMISSION, "it rejects this member's certificate");
     else
         err = status < 0 ? status : ERR_NOT_FOUND;
-    bytes_clear(&body);
     return err;
 }
 

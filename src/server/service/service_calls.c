@@ -170,7 +170,7 @@ static void prepare_auth(struct node *n, struct service_call *c, const struct se
 {
     const enum auth_outcome outcome = auth_change_check(w->auth);
     struct command command = {.op = COMMAND_AUTH, .envelope.origin = w->origin};
-    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
 
     if (outcome != AUTH_DONE) {
         prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
@@ -182,7 +182,6 @@ static void prepare_auth(struct node *n, struct service_call *c, const struct se
     prepare_write(n, c, &command);
     c->restricts_users = auth_change_restricts(w->auth);
     c->changes_users = true;
-    bytes_clear(&encoded);
 }
 
 static void drop_entry(struct service_call *c)
@@ -697,7 +696,7 @@ static void renew(struct node *n, struct service_call *c, struct service_result 
         read_key(n, c, &value, r);
         c->renewed_bytes = value.size > SERVICE_RENEWAL_FREE_BYTES ? value.size : 0;
         r->found.value = view_of(NULL, 0);
-        bytes_clear(&value);
+        bytes_clear(&value); /* outside the mutex */
         s = node_lock(n);
     }
     r->revision = r->found.revision;

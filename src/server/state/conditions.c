@@ -189,7 +189,7 @@ static void add_differing_options(const struct shared *s, struct conditions *out
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
         const struct about *theirs = about_of(s, m);
-        struct bytes list = {.limit = BYTES_NO_LIMIT};
+        bytes_auto_t list = {.limit = BYTES_NO_LIMIT};
 
         if (theirs != NULL)
             append_differences(&list, theirs, &s->self.about);
@@ -198,7 +198,6 @@ static void add_differing_options(const struct shared *s, struct conditions *out
                              "%s has %.*s; give all members the same values, because each leader applies its own "
                              "retention and quota to the whole cluster",
                              m->name, (int)list.size, (const char *)list.data);
-        bytes_clear(&list);
     }
 }
 

@@ -59,7 +59,7 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
     const struct retention *r = &s->retention;
     const enum shortening why = retention_why_far_shorter(s, time_ms);
     const struct member *poorest = membership_find(&s->membership, r->shortened_for);
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
     if (why == SHORTENED_NOT || predates_members(s))
         return;
@@ -74,7 +74,6 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
     append_top_writer(&text, &r->top_writer);
     conditions_raise(out, why == SHORTENED_FOR_SIZE ? CONDITION_HISTORY_CUT_FOR_SIZE : CONDITION_HISTORY_CUT_FOR_SPACE,
                      "%.*s", (int)text.size, (const char *)text.data);
-    bytes_clear(&text);
 }
 
 /* Without a majority that has room nobody waits, and no_space tells. */

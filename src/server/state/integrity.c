@@ -126,11 +126,10 @@ struct why integrity_public_reason(const struct shared *s)
 
 void integrity_found_corruption(struct shared *s, struct view key, char *text, size_t size)
 {
-    struct bytes shown = {.limit = 3 * INTEGRITY_KEY_LOGGED_BYTES};
+    bytes_auto_t shown = {.limit = 3 * INTEGRITY_KEY_LOGGED_BYTES};
 
     text_percent_encode(&shown, view_of(key.data, MIN(key.size, INTEGRITY_KEY_LOGGED_BYTES)));
     snprintf(text, size, "a record is corrupt: key=%.*s", (int)shown.size, (const char *)shown.data);
-    bytes_clear(&shown);
     integrity_quarantine(s, text);
 }
 

@@ -22,7 +22,7 @@ static void log_deed(const char *event, const struct entry *e, const struct comm
 {
     const struct view client = or_dash(c->envelope.origin.client);
     const char *const number = c->op == COMMAND_AUTH ? "index" : "revision"; /* users are no keys */
-    struct bytes line = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     bytes_append_text(&line, "user=");
     text_percent_encode(&line, or_dash(c->envelope.origin.user));
@@ -30,7 +30,6 @@ static void log_deed(const char *event, const struct entry *e, const struct comm
                  entry_pos(e).index);
     bytes_append(&line, details->data, details->size);
     log_info("%s: %.*s", event, (int)line.size, (const char *)line.data);
-    bytes_clear(&line);
     bytes_clear(details);
 }
 

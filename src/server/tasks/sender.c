@@ -418,7 +418,7 @@ static enum err send_rest(struct sender_job *j, enum err err)
 /* Opens the link unless it is open, and tells about this member. */
 static enum err open_link(struct sender_job *j)
 {
-    struct bytes about = {.limit = SEND_HEAD_BYTES_MAX};
+    bytes_auto_t about = {.limit = SEND_HEAD_BYTES_MAX};
     struct address address;
     int timeout_ms = (int)j->c.election_ms;
     enum err err = 0;
@@ -435,9 +435,7 @@ static enum err open_link(struct sender_job *j)
     if (err != 0)
         return err;
     about_encode(&j->about, &about);
-    err = link_send(j->link, FRAME_ABOUT, &(struct iovec){about.data, about.size}, 1, timeout_ms, &j->refusal);
-    bytes_clear(&about);
-    return err;
+    return link_send(j->link, FRAME_ABOUT, &(struct iovec){about.data, about.size}, 1, timeout_ms, &j->refusal);
 }
 
 static enum err send_on_link(struct sender_job *j)

@@ -111,13 +111,12 @@ static void take_update(struct auth_mirror *m, const struct metadata *metadata, 
 enum err auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
 {
     const struct metadata metadata = kv_store_metadata(kv);
-    struct bytes records = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t records = {.limit = BYTES_NO_LIMIT};
     const enum err err = kv_store_read_auth(kv, &records);
 
     /* Also after an error: a record that is missing gives no permission, but an outdated one
      * may. */
     take_update(m, &metadata, (struct auth_update){.is_whole = true, .records = bytes_view(&records)});
-    bytes_clear(&records);
     return err;
 }
 
@@ -188,7 +187,7 @@ void auth_mirror_list(struct auth_mirror *m, enum auth_kind kind, struct bytes *
 
 void auth_mirror_follow(struct auth_mirror *m, auth_follower *follow, void *context)
 {
-    struct bytes records = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t records = {.limit = BYTES_NO_LIMIT};
 
     pthread_mutex_lock(&m->lock);
     m->follow = follow;
@@ -199,5 +198,4 @@ void auth_mirror_follow(struct auth_mirror *m, auth_follower *follow, void *cont
         follow(context, &(struct auth_update){.status = m->status, .is_whole = true, .records = bytes_view(&records)});
     }
     pthread_mutex_unlock(&m->lock);
-    bytes_clear(&records);
 }

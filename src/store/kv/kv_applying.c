@@ -155,9 +155,8 @@ enum err kv_applying_set(struct kv_applying *a, const struct record *old, struct
 
 enum err kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old)
 {
-    struct bytes value = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
+    bytes_auto_t value = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record next = *old;
-    enum err err = 0;
 
     CHECK(old->ttl_ms != 0);
     if (a->tables->renew == NULL || old->started_ms == a->metadata->elapsed_ms)
@@ -167,9 +166,7 @@ enum err kv_applying_renew(struct kv_applying *a, struct view key, const struct 
     next.value = bytes_view(&value);
     if (!BROKEN(RENEWAL_WITHOUT_START))
         next.started_ms = a->metadata->elapsed_ms;
-    err = a->tables->renew(a->tables->context, &next);
-    bytes_clear(&value);
-    return err;
+    return a->tables->renew(a->tables->context, &next);
 }
 
 enum err kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)

@@ -504,7 +504,7 @@ static bool copy_other_ranges(const struct changing *c, struct bytes *out)
 
 static enum err grant_to_role(struct changing *c)
 {
-    struct bytes others = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t others = {.limit = BYTES_NO_LIMIT};
     enum err err = hold_subject(c, AUTH_ROLE);
     struct auth_record next = c->subject.record;
 
@@ -512,7 +512,6 @@ static enum err grant_to_role(struct changing *c)
         return err;
     (void)copy_other_ranges(c, &others);
     auth_lists_join(AUTH_LIST_OF_PERMISSIONS, bytes_view(&others), c->change.permissions, &c->permissions);
-    bytes_clear(&others);
     next.permissions = bytes_view(&c->permissions);
     err = check_bounds(c, &next);
     if (err != 0)

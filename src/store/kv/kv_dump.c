@@ -128,7 +128,7 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
 static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
                         enum dump_kind kind, enum auth_mode auth, struct dump_id *out)
 {
-    struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
+    bytes_auto_t piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
     struct kv_read_txn *t = NULL;
     struct kv_position p = {};
     struct dump_header *h = NULL;
@@ -181,7 +181,6 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
     if (err == 0)
         *out = (struct dump_id){.pos = p.applied, .size = dump_file_size(file), .checksum = sum};
     free(h);
-    bytes_clear(&piece);
     return err;
 }
 
@@ -246,7 +245,7 @@ static enum err put_position(struct kv_store *s, MDB_txn *txn, const struct kv_s
 /* Writes position and members, which do not come from the log, and notes them in *state. */
 static enum err put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
 {
-    struct bytes members = {.limit = MEMBERS_SIZE_MAX};
+    bytes_auto_t members = {.limit = MEMBERS_SIZE_MAX};
     enum err err = 0;
 
     state->applied = p->applied;
@@ -256,7 +255,6 @@ static enum err put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_
     members_encode(&p->members, p->metadata.format, &members);
     if (err == 0)
         err = kv_put_members(s, txn, p->config_index, bytes_view(&members));
-    bytes_clear(&members);
     return err;
 }
 

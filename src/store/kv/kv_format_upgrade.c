@@ -34,14 +34,13 @@ static struct kv_leases in_new_table(struct kv_leases l)
 static enum err transfer_all(struct kv_store *s, unsigned table)
 {
     const struct kv_leases from = kv_open_leases(s, table), to = in_new_table(from);
-    struct bytes copy = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t copy = {.limit = BYTES_NO_LIMIT};
     enum err err = 0;
 
     while (err == 0) {
         kv_count_step(s);
         err = transfer_first(&from, &to, &copy);
     }
-    bytes_clear(&copy);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 

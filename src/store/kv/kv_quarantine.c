@@ -225,7 +225,7 @@ static enum err scrub_row(const struct kv_rows *rows, struct kv_history_pass *pa
 enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
                                 unsigned *checked)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     struct kv_read_txn *t = NULL;
     uint64_t size = 0;
     enum err err = kv_read_txn_open(s, &t);
@@ -249,7 +249,6 @@ enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass
         pass->corrupt = pass->next.revision;
         pass->next = (struct history_position){pass->corrupt + 1, 0};
     }
-    bytes_clear(&buffer);
     kv_read_txn_close(t);
     return err;
 }

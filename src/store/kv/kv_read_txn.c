@@ -337,7 +337,7 @@ enum err kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget
 enum err kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
                             struct command_result *result)
 {
-    struct bytes steps = {.limit = ENTRY_PAYLOAD_MAX};
+    bytes_auto_t steps = {.limit = ENTRY_PAYLOAD_MAX};
     enum err err = 0;
 
     CHECK(lease != 0);
@@ -345,7 +345,6 @@ enum err kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget
     t->only_lease = lease;
     err = kv_read_txn_run(t, bytes_view(&steps), budget, output, result);
     t->only_lease = 0;
-    bytes_clear(&steps);
     return err;
 }
 

@@ -383,14 +383,13 @@ static enum err take_tail(void *pass, const struct env_row *row)
 static enum err take_creations(struct pass *p)
 {
     struct queue_iterator it = queue_index_before(p->unseen, view_of_text(""));
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
     struct queue_item item;
     enum err err = 0;
 
     p->has_seen_rows = true;
     while (err == 0 && queue_index_next(&it, &key, &item))
         err = take_key(p, &(struct env_row){.key = bytes_view(&key)});
-    bytes_clear(&key);
     return err == 0 ? flush(p) : err;
 }
 
@@ -599,13 +598,12 @@ static enum err write_format(void *placing, MDB_txn *txn)
 static enum err write_position(void *placing, MDB_txn *txn)
 {
     const struct placing *p = placing;
-    struct bytes members = {.limit = MEMBERS_SIZE_MAX};
+    bytes_auto_t members = {.limit = MEMBERS_SIZE_MAX};
     enum err err = kv_put_state(p->to, txn, &p->state);
 
     members_encode(&p->position->members, p->state.metadata.format, &members);
     if (err == 0 && p->position->config_index != 0)
         err = kv_put_members(p->to, txn, p->position->config_index, bytes_view(&members));
-    bytes_clear(&members);
     return err;
 }
 

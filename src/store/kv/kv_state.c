@@ -58,15 +58,12 @@ static enum err read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_s
 
 static enum err put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state state)
 {
-    struct bytes value = {.limit = HISTORY_STATE_SIZE};
+    bytes_auto_t value = {.limit = HISTORY_STATE_SIZE};
     struct codec c = codec_encoder(&value);
-    enum err err = 0;
 
     walk_history_state(&c, &state);
     CHECK(!value.overflow);
-    err = env_meta_put(s->env, txn, "history", bytes_view(&value));
-    bytes_clear(&value);
-    return err;
+    return env_meta_put(s->env, txn, "history", bytes_view(&value));
 }
 
 enum err kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
@@ -148,13 +145,10 @@ enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *s
 
 enum err kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload)
 {
-    struct bytes value = {.limit = INDEX_SIZE + ENTRY_PAYLOAD_MAX};
+    bytes_auto_t value = {.limit = INDEX_SIZE + ENTRY_PAYLOAD_MAX};
     struct codec c = codec_encoder(&value);
-    enum err err;
 
     codec_u64(&c, &index);
     bytes_append(&value, payload.data, payload.size);
-    err = env_meta_put(s->env, txn, "members", bytes_view(&value));
-    bytes_clear(&value);
-    return err;
+    return env_meta_put(s->env, txn, "members", bytes_view(&value));
 }

@@ -207,7 +207,7 @@ static enum err run_put(struct kv_applying *a, const struct txn_step *step)
                           .lease = step->lease,
                           .ttl_ms = step->ttl_ms,
                           .is_lease = step->is_lease};
-    struct bytes kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
+    bytes_auto_t kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record old;
     enum err err = note_lease_of_put(a, step);
 
@@ -223,9 +223,7 @@ static enum err run_put(struct kv_applying *a, const struct txn_step *step)
         next.lease = old.lease;
         next.ttl_ms = old.ttl_ms;
     }
-    err = kv_applying_set(a, &old, next);
-    bytes_clear(&kept);
-    return err;
+    return kv_applying_set(a, &old, next);
 }
 
 /* Each turn erases the first record that is left in the range. */

@@ -254,11 +254,10 @@ static int compare_roots(const void *a, const void *b)
 /* Checks the pending pages in file order, so that the kernel reads ahead. */
 static enum err check_level(struct scan *s)
 {
-    struct bytes level = s->pending;
+    bytes_auto_t level = bytes_move(&s->pending);
     struct page *page = xmalloc(s->page_size);
     enum err err = 0;
 
-    bytes_init(&s->pending, BYTES_NO_LIMIT);
     qsort(level.data, level.size / sizeof s->current, sizeof s->current, compare_roots);
     for (size_t next = 0; err == 0 && next < level.size; next += sizeof s->current) {
         const bool is_cancelled = s->check->cancel != NULL && atomic_load(s->check->cancel);
@@ -267,7 +266,6 @@ static enum err check_level(struct scan *s)
         err = is_cancelled ? ERR_AGAIN : check_page(s, page);
     }
     free(page);
-    bytes_clear(&level);
     return err;
 }
 

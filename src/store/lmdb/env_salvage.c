@@ -97,7 +97,7 @@ static struct view read_value(const struct env_salvage *s, const struct page *p,
 /* A value of the free list is a count followed by that many page numbers. */
 static void note_free_pages(struct env_salvage *s, const struct page *p, size_t offset)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     const struct view value = read_value(s, p, offset, &buffer);
     const uint64_t capacity = value.size / sizeof(uint64_t);
     const uint64_t count = capacity > 0 ? MIN(number_at(value.data), capacity - 1) : 0;
@@ -111,7 +111,6 @@ static void note_free_pages(struct env_salvage *s, const struct page *p, size_t 
         if (number < s->file_pages)
             s->owners[number] |= LISTED_AS_FREE;
     }
-    bytes_clear(&buffer);
 }
 
 /* Whether the row's value is in pages that are listed as free. */

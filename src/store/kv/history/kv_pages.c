@@ -51,10 +51,9 @@ static struct bytes name_of(const struct page_query *q, struct page_start start)
 /* NULL: there is none that fits. */
 static struct kv_replay *take_cursor(struct kv_read_txn *t, struct budget *budget, const struct page_query *q)
 {
-    struct bytes name = name_of(q, q->start);
+    bytes_auto_t name = name_of(q, q->start);
     const struct bookmark b = kv_bookmarks_take_named(t->store->history_bookmarks, bytes_view(&name), kv_version_of(t));
 
-    bytes_clear(&name);
     if (b.replay != NULL && kv_replay_resume(b.replay, t, budget, &q->rows))
         return b.replay;
     kv_replay_close(b.replay);
@@ -63,12 +62,11 @@ static struct kv_replay *take_cursor(struct kv_read_txn *t, struct budget *budge
 
 static void leave_cursor(struct kv_page *p)
 {
-    struct bytes name = name_of(&p->query, kv_page_following(p));
+    bytes_auto_t name = name_of(&p->query, kv_page_following(p));
 
     kv_replay_suspend(p->replay);
     kv_bookmarks_add_named(p->txn->store->history_bookmarks, bytes_view(&name),
                            (struct bookmark){.made_in = kv_version_of(p->txn), .replay = p->replay});
-    bytes_clear(&name);
 }
 
 /* ---- a page ---- */

@@ -551,7 +551,7 @@ enum err kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *c
     const struct kv_rows rows = kv_rows_of_read_txn(t);
     struct metadata counted = {.dropped = metadata->dropped};
     struct history_position next = {metadata->first, 0};
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     enum err err = metadata_has_history(metadata) ? 0 : ERR_NOT_FOUND;
 
     while (err == 0) {
@@ -566,7 +566,6 @@ enum err kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *c
         if (err == 0)
             history_count_row(&counted, &row, &old);
     }
-    bytes_clear(&buffer);
     if (err != ERR_NOT_FOUND)
         return err;
     return counted.kept.bytes == metadata->kept.bytes && counted.kept.sum == metadata->kept.sum ? 0 : ERR_CORRUPT;

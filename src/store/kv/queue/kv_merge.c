@@ -304,7 +304,7 @@ static enum err drop_obsolete(struct merging *m, struct queued *oldest)
 /* Any debt that exceeds the budget is cancelled. */
 static enum err pay_debt(struct merging *m)
 {
-    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     enum err err = 0;
 
     while (err == 0) {
@@ -320,7 +320,6 @@ static enum err pay_debt(struct merging *m)
         else
             err = merge_slice(m, &buffer);
     }
-    bytes_clear(&buffer);
     m->progress->debt = 0;
     return err;
 }

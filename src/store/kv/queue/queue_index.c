@@ -592,8 +592,8 @@ void queue_index_unref(struct queue_index *index)
 /* Q1 and Q2. `next` is NULL for the last leaf. */
 static void check_items(const struct leaf *leaf, const struct leaf *next)
 {
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
-    struct bytes previous = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t previous = {.limit = BYTES_NO_LIMIT};
 
     for (size_t offset = leaf->bound_size; offset < leaf->size; offset = end_of_item(leaf, offset)) {
         CHECK(end_of_item(leaf, offset) <= leaf->size);
@@ -609,8 +609,6 @@ static void check_items(const struct leaf *leaf, const struct leaf *next)
     }
     if (next != NULL)
         CHECK(view_compare(bytes_view(&key), bound_of(next)) < 0);
-    bytes_clear(&previous);
-    bytes_clear(&key);
 }
 
 /* Q1 to Q3. */
