@@ -207,7 +207,7 @@ static enum err parse_words(char *line, enum tokens tokens, struct bytes *all, s
     if (err != 0)
         return err;
     if (all->overflow)
-        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d permissions", USERS_PERMISSIONS_MAX);
+        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %u permissions", USERS_PERMISSIONS_MAX);
     warn_of_doubt(&user, view_of_text(w.permissions), why);
     return 0;
 }
@@ -340,7 +340,7 @@ enum err users_file_read(const char *path, enum tokens tokens, struct permission
     enum err err = 0;
 
     if (is_unfit(path))
-        return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %d MiB", path, USERS_FILE_MAX_MIB);
+        return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %u MiB", path, USERS_FILE_MAX_MIB);
     file = fopen(path, "re");
     if (file == NULL)
         return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));

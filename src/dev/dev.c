@@ -116,7 +116,7 @@ int dev_main(int argc, char **argv)
     if (status != SUBCOMMAND_RUNS)
         return status;
     if (text_u64(first, FIRST_PORT_MAX, &port) != 0 || port == 0)
-        error(SUBCOMMAND_USAGE, 0, "-port takes a number from 1 to %d", FIRST_PORT_MAX);
+        error(SUBCOMMAND_USAGE, 0, "-port takes a number from 1 to %u", FIRST_PORT_MAX);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         error(EXIT_FAILURE, errno, "cannot create %s", dir);
     setvbuf(stdin, NULL, _IONBF, 0); /* poll does not see a buffer */

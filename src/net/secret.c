@@ -95,11 +95,11 @@ static enum err take_line(const char *path, char *line, struct secret *out, stru
         return 0;
     if (length < SECRET_TEXT_MIN || length > SECRET_TEXT_MAX)
         return why_set(why, ERR_INVALID,
-                       "a secret must have %d to %d characters, but one in %s has %zu: generate a secret with openssl "
+                       "a secret must have %u to %u characters, but one in %s has %zu: generate a secret with openssl "
                        "rand -hex 32",
                        SECRET_TEXT_MIN, SECRET_TEXT_MAX, path, length);
     if (out->count == SECRET_KEYS_MAX)
-        return why_set(why, ERR_INVALID, "%s has more than %d secrets: remove the oldest", path, SECRET_KEYS_MAX);
+        return why_set(why, ERR_INVALID, "%s has more than %u secrets: remove the oldest", path, SECRET_KEYS_MAX);
     if (strchr(" \t\"'", *line) != NULL)
         log_warn("a secret begins with a blank or a quote, which is part of it and must be so at every member: file=%s",
                  path);
@@ -124,7 +124,7 @@ static enum err take_lines(const char *path, char *text, struct secret *out, str
         err = why_set(why, ERR_INVALID, "there is no secret in %s: generate a secret with openssl rand -hex 32", path);
     out->lines = out->count;
     if (err == 0 && first_counts) {
-        snprintf(with_mark, sizeof with_mark, "%s%.*s", mark, SECRET_TEXT_MAX, first);
+        snprintf(with_mark, sizeof with_mark, "%s%.*s", mark, (int)SECRET_TEXT_MAX, first);
         make_key(marked ? with_mark : first, out->keys[0]);
         make_key(marked ? first : with_mark, out->keys[out->count++]);
         OPENSSL_cleanse(with_mark, sizeof with_mark);

@@ -202,7 +202,7 @@ static enum err receive(struct connection *c, struct http_response *response)
         }
     }
     if (err == ERR_MALFORMED)
-        DIE("load: an answer is no HTTP, or has more than %d bytes", HTTP_RESPONSE_BODY_MAX);
+        DIE("load: an answer is no HTTP, or has more than %u bytes", HTTP_RESPONSE_BODY_MAX);
     return err;
 }
 

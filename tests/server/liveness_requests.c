@@ -118,7 +118,7 @@ static enum service_code send_steps(void)
 
 static void expect_ok(enum service_code code)
 {
-    ck_assert_msg(code == SERVICE_OK, "a preparation failed with code %d", code);
+    ck_assert_msg(code == SERVICE_OK, "a preparation failed with code %u", code);
     prepared_revision = result.store_revision;
 }
 

@@ -120,7 +120,7 @@ static bool take_target(struct exchange *x, char name[MEMBER_NAME_MAX])
         return take_target_object(x, name);
     if (text_copy(name, MEMBER_NAME_MAX, body) == 0)
         return true;
-    response_send_invalid(x->request, "a member name must be at most %d bytes", MEMBER_NAME_MAX - 1);
+    response_send_invalid(x->request, "a member name must be at most %u bytes", MEMBER_NAME_MAX - 1);
     return false;
 }
 

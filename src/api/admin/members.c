@@ -91,7 +91,7 @@ static bool take_member(struct exchange *x, char name[MEMBER_NAME_MAX])
     enum err err = text_percent_decode(x->rest, (uint8_t *)name, MEMBER_NAME_MAX - 1, &size);
 
     if (err != 0 || size == 0 || memchr(name, '\0', size) != NULL) {
-        response_send_invalid(x->request, "a member name must be 1 to %d bytes", MEMBER_NAME_MAX - 1);
+        response_send_invalid(x->request, "a member name must be 1 to %u bytes", MEMBER_NAME_MAX - 1);
         return false;
     }
     name[size] = '\0';

@@ -35,7 +35,7 @@ json_t *json_body_object(struct exchange *x, const char *known)
         return NULL;
     body = x->request->body.received;
     if (text_json_depth(body) > JSON_DEPTH_MAX) {
-        response_send_invalid(x->request, "the JSON nests deeper than %d", JSON_DEPTH_MAX);
+        response_send_invalid(x->request, "the JSON nests deeper than %u", JSON_DEPTH_MAX);
         return NULL;
     }
     value = json_loadb(body.size == 0 ? "" : (const char *)body.data, body.size, JSON_REJECT_DUPLICATES, &error);

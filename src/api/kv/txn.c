@@ -80,12 +80,12 @@ static bool check_limits(struct exchange *x, const struct lines *lines)
 
     if (lines->count > TXN_LINES_MAX) {
         response_send_invalid(x->request,
-                              "a transaction is limited to %d lines: POST /db/ writes more, but not at one revision",
+                              "a transaction is limited to %u lines: POST /db/ writes more, but not at one revision",
                               TXN_LINES_MAX);
         return false;
     }
     if (lines->count_with_ttl > TXN_TTL_LINES_MAX) {
-        response_send_invalid(x->request, "a transaction is limited to %d lines with a TTL: POST /db/ writes more",
+        response_send_invalid(x->request, "a transaction is limited to %u lines with a TTL: POST /db/ writes more",
                               TXN_TTL_LINES_MAX);
         return false;
     }

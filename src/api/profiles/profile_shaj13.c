@@ -77,7 +77,7 @@ static json_t *take_object(struct exchange *x)
         return NULL;
     body = x->request->body.received;
     if (text_json_depth(body) > JSON_DEPTH_MAX)
-        snprintf(error.text, sizeof error.text, "it nests deeper than %d", JSON_DEPTH_MAX);
+        snprintf(error.text, sizeof error.text, "it nests deeper than %u", JSON_DEPTH_MAX);
     else if (body.size > 0)
         object = json_loadb((const char *)body.data, body.size, JSON_ALLOW_NUL, &error);
     if (json_is_object(object))

@@ -29,7 +29,7 @@ static enum err add_endpoint(struct as_etcd *e, const struct endpoint *next, str
     char text[ADDRESS_MAX];
 
     if (same == NULL && o->endpoint_count == OPTIONS_ENDPOINTS_MAX)
-        return why_set(why, ERR_INVALID, "at most %d client and metrics URLs are supported: listen on 0.0.0.0",
+        return why_set(why, ERR_INVALID, "at most %u client and metrics URLs are supported: listen on 0.0.0.0",
                        OPTIONS_ENDPOINTS_MAX);
     if (same == NULL) {
         e->endpoints[o->endpoint_count++] = *next;

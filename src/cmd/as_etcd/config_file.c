@@ -302,7 +302,7 @@ static void apply_protocol(struct config *c)
 
 static enum err refuse_depth(struct why *why)
 {
-    return why_set(why, ERR_INVALID, "the YAML is nested more than %d levels deep, or an alias refers to itself",
+    return why_set(why, ERR_INVALID, "the YAML is nested more than %u levels deep, or an alias refers to itself",
                    ETCD_CONFIG_DEPTH_MAX);
 }
 
@@ -368,7 +368,7 @@ static enum err check_shape(struct config *c, struct view text, struct why *why)
         if (depth > ETCD_CONFIG_DEPTH_MAX)
             err = refuse_depth(why);
         else if (++count > ETCD_CONFIG_NODES_MAX)
-            err = why_set(why, ERR_INVALID, "the file has more than %d keys and values", ETCD_CONFIG_NODES_MAX);
+            err = why_set(why, ERR_INVALID, "the file has more than %u keys and values", ETCD_CONFIG_NODES_MAX);
     }
     yaml_parser_delete(&parser);
     return err;

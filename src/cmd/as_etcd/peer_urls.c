@@ -43,7 +43,7 @@ static enum err add_listener(struct as_etcd *e, unsigned *count, struct address 
         if (!covers(&next, &e->peer_listeners[i]))
             e->peer_listeners[kept++] = e->peer_listeners[i];
     if (kept == OPTIONS_ENDPOINTS_MAX)
-        return why_set(why, ERR_INVALID, "at most %d --listen-peer-urls are supported: listen on 0.0.0.0",
+        return why_set(why, ERR_INVALID, "at most %u --listen-peer-urls are supported: listen on 0.0.0.0",
                        OPTIONS_ENDPOINTS_MAX);
     e->peer_listeners[kept] = next;
     *count = kept + 1;
@@ -120,7 +120,7 @@ static enum err take_listed(struct view *list, struct listing *out, struct why *
     while (i < out->count && !view_equal(out->names[i], name))
         i++;
     if (url.size == 0 || i == RAFT_MEMBERS_MAX)
-        return why_set(why, ERR_INVALID, "--initial-cluster must list up to %d members as NAME=URL,...",
+        return why_set(why, ERR_INVALID, "--initial-cluster must list up to %u members as NAME=URL,...",
                        RAFT_MEMBERS_MAX);
     if (urls_take(&url, "initial-cluster", &peer, why) != 0)
         return ERR_INVALID;

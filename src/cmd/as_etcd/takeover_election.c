@@ -115,7 +115,7 @@ enum err takeover_election_check(const struct options *o, const struct etcd_dir 
     const char *own = self != NULL ? self->peer : o->peer;
 
     if (all->count > RAFT_MEMBERS_MAX)
-        return why_set(why, ERR_REFUSED, "etcd's cluster has %zu members, but raftd supports at most %d; " MANUAL,
+        return why_set(why, ERR_REFUSED, "etcd's cluster has %zu members, but raftd supports at most %u; " MANUAL,
                        all->count, RAFT_MEMBERS_MAX);
     for (const struct etcd_listed_member *m = all->list; m < all->list + all->count; m++)
         if (m->peer[0] == '\0')

@@ -79,7 +79,7 @@ static enum err check_bcrypt_cost(struct as_etcd *e, struct why *why)
 
     if (cost > PASSWORD_COST)
         flags_warn(&e->flags,
-                   "--bcrypt-cost has no effect, and new passwords are hashed with cost %d; use long "
+                   "--bcrypt-cost has no effect, and new passwords are hashed with cost %u; use long "
                    "random passwords, and remove the flag",
                    PASSWORD_COST);
     else if (cost < PASSWORD_COST)

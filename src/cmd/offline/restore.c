@@ -306,7 +306,7 @@ int restore_main(int argc, char **argv)
     if (!new_cluster_parse_above(above, &order.above))
         return SUBCOMMAND_USAGE;
     if (order.name != NULL && !member_name_valid(order.name)) {
-        fprintf(stderr, "raftd: \"%s\" is not a valid name: use 1 to %d letters, digits, \"-\", \"_\" and \".\"\n",
+        fprintf(stderr, "raftd: \"%s\" is not a valid name: use 1 to %u letters, digits, \"-\", \"_\" and \".\"\n",
                 order.name, MEMBER_NAME_MAX - 1);
         return SUBCOMMAND_USAGE;
     }

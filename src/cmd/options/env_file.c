@@ -52,7 +52,7 @@ static enum err take_name(const char **at, char name[ENV_FILE_NAME_MAX + 1], str
     if (*next != '=' || word.size == 0 || isdigit(word.data[0]))
         return why_set(why, ERR_INVALID, "systemd ignores this line: write NAME=VALUE, or # before a comment");
     if (text_copy(name, ENV_FILE_NAME_MAX + 1, word) != 0)
-        return why_set(why, ERR_INVALID, "a variable name must be at most %d characters", ENV_FILE_NAME_MAX);
+        return why_set(why, ERR_INVALID, "a variable name must be at most %u characters", ENV_FILE_NAME_MAX);
     *at = next + 1;
     return 0;
 }

@@ -105,7 +105,7 @@ static enum err take_targets(struct options *o, const char *option, const char *
         if (!address_is_loopback(a.host))
             elsewhere = a;
         if (!append(o->targets, a.tls ? "https://" : "", address_format(&a, one, sizeof one)))
-            return why_set(why, ERR_INVALID, "%s is too long: the limit is %d bytes", option, OPTIONS_JOIN_MAX - 1);
+            return why_set(why, ERR_INVALID, "%s is too long: the limit is %u bytes", option, OPTIONS_JOIN_MAX - 1);
     }
     return check_host(o, option, &elsewhere, why);
 }
@@ -144,7 +144,7 @@ static enum err take_list(struct options *o, struct why *why)
         if (take_address(&at, "-cluster", CLIENT_PORT, &a, why) != 0)
             return ERR_INVALID;
         if (o->cluster_size == RAFT_MEMBERS_MAX)
-            return why_set(why, ERR_INVALID, "-cluster lists more than %d members, the limit", RAFT_MEMBERS_MAX);
+            return why_set(why, ERR_INVALID, "-cluster lists more than %u members, the limit", RAFT_MEMBERS_MAX);
         if (check_host(o, "-cluster", &a, why) != 0)
             return ERR_INVALID;
         if (a.tls)
@@ -281,7 +281,7 @@ static enum err take_origin(struct options *o, struct view typed, struct why *wh
     if (a.port == default_port)
         *strrchr(text, ':') = '\0';
     if (!append(o->origins, a.tls ? "https://" : "http://", text))
-        return why_set(why, ERR_INVALID, "-cors is too long: the limit is %d bytes", OPTIONS_JOIN_MAX - 1);
+        return why_set(why, ERR_INVALID, "-cors is too long: the limit is %u bytes", OPTIONS_JOIN_MAX - 1);
     return 0;
 }
 
@@ -352,7 +352,7 @@ static enum err check_combinations(const struct options *o, struct why *why)
                        "-history-size may be at most %lluM, a quarter of -max-db-size: lower it, or raise -max-db-size",
                        (unsigned long long)(o->max_db_size / HISTORY_PART >> 20));
     if (o->name != NULL && !member_name_valid(o->name))
-        return why_set(why, ERR_INVALID, "-name must be 1 to %d letters, digits, \"-\", \"_\" and \".\", not \"%s\"",
+        return why_set(why, ERR_INVALID, "-name must be 1 to %u letters, digits, \"-\", \"_\" and \".\", not \"%s\"",
                        MEMBER_NAME_MAX - 1, o->name);
     if (strcmp(o->log_format_name, "text") != 0 && o->log_format != LOG_FORMAT_JSON)
         return why_set(why, ERR_INVALID, "-log-format must be text or json, not \"%s\"", o->log_format_name);
@@ -406,7 +406,7 @@ static enum err complete_raftexample(struct options *o, struct why *why)
         if (take_address(&at, "--cluster", RAFTEXAMPLE_PEER_PORT, &a, why) != 0)
             return ERR_INVALID;
         if (o->cluster_size == RAFT_MEMBERS_MAX)
-            return why_set(why, ERR_INVALID, "--cluster lists more than %d members, the limit", RAFT_MEMBERS_MAX);
+            return why_set(why, ERR_INVALID, "--cluster lists more than %u members, the limit", RAFT_MEMBERS_MAX);
         address_format(&a, one, sizeof one);
         (void)append(o->list, "", one); /* it has room for the largest cluster */
         o->cluster_size++;

@@ -407,7 +407,7 @@ static void parse_servers(const char *list, struct client_options *client)
 
     do {
         if (!add_server(client, text_cut(&rest, ',')))
-            errx(EXIT_USAGE, "-servers takes up to %d HOST:PORT with commas between them, not \"%s\"",
+            errx(EXIT_USAGE, "-servers takes up to %u HOST:PORT with commas between them, not \"%s\"",
                  CLIENT_SERVERS_MAX, list);
     } while (rest.size > 0);
 }

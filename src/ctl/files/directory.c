@@ -188,7 +188,7 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
     if (dir == NULL)
         fail(f, bytes_view(name));
     if (depth > DIRECTORY_DEPTH_MAX)
-        errx(EXIT_REFUSED, "%s is nested more than %d directories deep", f->path, DIRECTORY_DEPTH_MAX);
+        errx(EXIT_REFUSED, "%s is nested more than %u directories deep", f->path, DIRECTORY_DEPTH_MAX);
     while ((part = next_part(f, dir, view_of(name->data, own_size))) != NULL) {
         struct stat about;
 

@@ -17,7 +17,7 @@ static void add_key(struct walk *w, const struct tree_child *child)
     const struct tree_node *key = tree_new_scalar(w->tree, bytes_view(&w->path), line);
 
     if (w->keys->count == TXN_LINES_MAX)
-        source_refuse(&w->tree->source, line, "one import is limited to %d keys: split the file", TXN_LINES_MAX);
+        source_refuse(&w->tree->source, line, "one import is limited to %u keys: split the file", TXN_LINES_MAX);
     tree_add_child(w->tree, w->keys, (struct tree_child){.name = key, .value = child->value});
 }
 

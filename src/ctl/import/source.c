@@ -172,7 +172,7 @@ void source_open(struct source *s, const char *path, enum source_encodings encod
     const bool is_too_large = reader_has(reader, IMPORT_TEXT_MAX_BYTES + 1);
     reader_free(reader);
     if (is_too_large)
-        errx(EXIT_REFUSED, "nothing was written: %s is larger than %d MiB: split it", s->name, IMPORT_TEXT_MAX_MIB);
+        errx(EXIT_REFUSED, "nothing was written: %s is larger than %u MiB: split it", s->name, IMPORT_TEXT_MAX_MIB);
     spool_map(&file);
 
     struct view text = file.content;

@@ -105,7 +105,7 @@ const struct tree_node *tree_find_scalar(const struct tree_node *node, const cha
 void tree_check_depth(const struct tree *t, const struct tree_node *node, unsigned depth)
 {
     if (depth >= IMPORT_DEPTH_MAX)
-        source_refuse(&t->source, node->line, "the file is nested more than %d levels deep: use fewer levels",
+        source_refuse(&t->source, node->line, "the file is nested more than %u levels deep: use fewer levels",
                       IMPORT_DEPTH_MAX);
 }
 

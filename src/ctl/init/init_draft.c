@@ -142,7 +142,7 @@ static struct stat inspect_file(const char *path)
     if (stat(path, &st) != 0)
         errx(EXIT_LOCAL_ERROR, "%s: %s; -dir needs the files that raftctl init created", path, strerror(errno));
     if (!S_ISREG(st.st_mode) || st.st_size > USERS_FILE_MAX_MIB << 20)
-        errx(EXIT_LOCAL_ERROR, "%s is not a regular file of at most %d MiB", path, USERS_FILE_MAX_MIB);
+        errx(EXIT_LOCAL_ERROR, "%s is not a regular file of at most %u MiB", path, USERS_FILE_MAX_MIB);
     return st;
 }
 

@@ -168,7 +168,7 @@ enum err machines_add(struct machines *list, const struct machine *m, struct why
         if (check_pair(m, &list->all[i], why) != 0)
             return ERR_INVALID;
     if (list->count == RAFT_MEMBERS_MAX)
-        return why_set(why, ERR_INVALID, "a cluster has at most %d members", RAFT_MEMBERS_MAX);
+        return why_set(why, ERR_INVALID, "a cluster has at most %u members", RAFT_MEMBERS_MAX);
     list->all[list->count++] = *m;
     return 0;
 }

@@ -77,7 +77,7 @@ void setup_take_aliases(struct setup *s, const char *source, struct view list)
             setup_refuse_word(source, word, &why);
         setup_add_host(&s->aliases, alias.host);
         if (s->aliases.count > INIT_ALIASES_MAX)
-            errx(EXIT_USAGE, "%s has more than %d names", source, INIT_ALIASES_MAX);
+            errx(EXIT_USAGE, "%s has more than %u names", source, INIT_ALIASES_MAX);
     }
 }
 

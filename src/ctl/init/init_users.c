@@ -37,7 +37,7 @@ void init_users_check(const struct new_user *u)
 {
     if (!token_is_user_name(u->name) || u->name[0] == '.' || u->name[0] == '-')
         errx(EXIT_USAGE,
-             "a client name must be at most %d letters, digits and -_.@, and must not begin with a dash or dot",
+             "a client name must be at most %u letters, digits and -_.@, and must not begin with a dash or dot",
              USER_NAME_MAX);
     if (layout_reserves(u->name))
         errx(EXIT_USAGE, "raftctl init reserves the name %s: choose another", u->name);

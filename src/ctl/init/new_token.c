@@ -13,7 +13,7 @@ int run_token(struct ctl *ctl)
     const struct token token = token_new();
 
     if (!token_is_user_name(name))
-        errx(EXIT_USAGE, "a name must be at most %d letters, digits and -_.@", USER_NAME_MAX);
+        errx(EXIT_USAGE, "a name must be at most %u letters, digits and -_.@", USER_NAME_MAX);
     if (ctl->args.out != NULL) {
         token_file_fill(ctl->args.out, token_file_create(ctl->args.out), token.text);
         printf(ctl->args.json ? "{\"line\":\"%s - sha256:%s\"}\n" : "%s - sha256:%s\n", name, token.hash);

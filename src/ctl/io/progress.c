@@ -18,7 +18,7 @@ static struct output_text amount_of(const struct progress *p, uint64_t count)
 
 static void rewrite(struct progress *p, const char *line)
 {
-    p->width = fprintf(stderr, "\r%-*.*s", p->width, PROGRESS_COLUMNS_MAX, line) - 1;
+    p->width = fprintf(stderr, "\r%-*.*s", p->width, (int)PROGRESS_COLUMNS_MAX, line) - 1;
 }
 
 static void show(struct progress *p)

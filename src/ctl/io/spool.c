@@ -83,10 +83,10 @@ void spool_open(struct spool *s)
 static void refuse_more_memory(void)
 {
     if (avoids_disk)
-        errx(EXIT_REFUSED, "nothing was changed: the keys need more than %d MiB of memory. Use a longer prefix",
+        errx(EXIT_REFUSED, "nothing was changed: the keys need more than %u MiB of memory. Use a longer prefix",
              SPOOL_MEMORY_MAX_MIB);
     errx(EXIT_LOCAL_ERROR,
-         "more than %d MiB need a temporary file, and " USUAL_DIRECTORY
+         "more than %u MiB need a temporary file, and " USUAL_DIRECTORY
          " cannot be written: set TMPDIR to a writable directory",
          SPOOL_MEMORY_MAX_MIB);
 }

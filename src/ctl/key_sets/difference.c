@@ -152,7 +152,7 @@ static void check_size(const struct difference *d)
     if (d->wanted->originals != NULL && large_txn_omits_checks(&d->txn)) {
         output_flush();
         errx(EXIT_REFUSED,
-             "nothing was changed: one revision is limited to %d MiB and %d keys, counting both the originals and the "
+             "nothing was changed: one revision is limited to %d MiB and %u keys, counting both the originals and the "
              "copies. Use longer prefixes",
              TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
     }
@@ -160,7 +160,7 @@ static void check_size(const struct difference *d)
         output_flush();
         large_txn_report_longest(&d->txn);
         errx(EXIT_REFUSED,
-             "nothing was changed: one revision is limited to %d MiB and %d keys, and this needs 2 or more revisions. "
+             "nothing was changed: one revision is limited to %d MiB and %u keys, and this needs 2 or more revisions. "
              "Use a longer prefix, or add -in-parts",
              TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
     }

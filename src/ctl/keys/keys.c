@@ -123,7 +123,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
     do {
         struct request list = {.reads_past = true, .is_part = count > 0};
 
-        http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
+        http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%u&after=%s", prefix->encoded, ctl->args.stale,
                       at.text, PAST_PAGE_KEYS, after.encoded);
         client_request_or_exit(&ctl->client, &list);
         http_request_clear(&list.http);

@@ -187,7 +187,7 @@ static enum service_code append_learner(struct reconfig *c, raft_id id)
 {
     if (c->next.count == RAFT_MEMBERS_MAX)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                               "the cluster has %d members, which is the limit: remove one first", RAFT_MEMBERS_MAX);
+                               "the cluster has %u members, which is the limit: remove one first", RAFT_MEMBERS_MAX);
     c->next.list[c->next.count++] = (struct member){
         .id = id,
         .role = RAFT_LEARNER, /* promoted when it has caught up [thesis 4.2.1] */

@@ -24,7 +24,7 @@
 static enum err write_marker(const char *path, const char *kind, const char *reason)
 {
     char text[MARKER_MAX];
-    int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
+    int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, (int)KV_REASON_MAX, reason);
     enum err err = file_save(path_add(path, KV_QUARANTINE_SUFFIX).text, text, (size_t)size);
 
     return err == 0 ? dir_sync_parent(path) : err;

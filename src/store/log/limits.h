@@ -5,6 +5,9 @@
 #ifndef STORE_LOG_LIMITS_H
 #define STORE_LOG_LIMITS_H
 
+#include <stddef.h>
+#include <stdint.h>
+
 #include "raft/limits.h"
 
 /* ---- the journal ---- */
@@ -20,7 +23,7 @@
 #endif
 /* Largest write, in bytes, that goes to the journal. A larger write bypasses the journal and goes
  * directly to LMDB, because writing its data twice would cost more than LMDB's extra flush. */
-#define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
+constexpr unsigned JOURNAL_WRITE_MAX = JOURNAL_HALF_SIZE / 2;
 
 static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
 
@@ -28,19 +31,19 @@ static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can g
 
 /* Maximum number of compacted entries that one write deletes, in addition to two for each entry
  * that it appends. That is few enough to be fast, and enough to keep up with the appends. */
-#define LOG_DELETED_MAX 1000u
+constexpr unsigned LOG_DELETED_MAX = 1000;
 /* Minimum number of entries that are deleted at once. Smaller deletions are postponed, because each
  * deletion rewrites one page on each level of LMDB's B-tree. */
-#define LOG_DELETED_MIN 32u
+constexpr unsigned LOG_DELETED_MIN = 32;
 /* Average entry size, in bytes, above which LOG_DELETED_MIN does not apply. The B-tree pages that a
  * deletion rewrites are small compared with such an entry. */
-#define LOG_LARGE_ENTRY_BYTES (64u << 10)
+constexpr size_t LOG_LARGE_ENTRY_BYTES = 64 << 10;
 /* Maximum number of entries whose deletion is recorded in the journal but has not reached LMDB yet.
  * Exceeding this limit triggers a checkpoint immediately, because a larger backlog would make the
  * checkpoint slow. */
-#define LOG_DEFERRED_MAX 16000u
+constexpr unsigned LOG_DEFERRED_MAX = 16000;
 /* Maximum total size, in bytes, of the entries that count towards LOG_DEFERRED_MAX. */
-#define LOG_DEFERRED_BYTES_MAX (8u << 20)
+constexpr size_t LOG_DEFERRED_BYTES_MAX = 8 << 20;
 
 static_assert(LOG_DELETED_MIN <= LOG_DELETED_MAX, "a write may delete as many entries as are worth it");
 static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small write force no checkpoint");
@@ -51,21 +54,21 @@ static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wri
  * LMDB's page header, a row fits into 64 KiB of adjacent pages. Smaller rows would waste more space
  * in their last pages and need more disk requests. Larger rows would make it slower to find one
  * entry. Readers accept rows of any size. */
-#define LOG_ROW_BYTES ((64u << 10) - 24)
+constexpr size_t LOG_ROW_BYTES = (64u << 10) - 24;
 /* Maximum number of threads that read the log at the same time. A further reader gets
  * ERR_NO_RESOURCES. */
-#define LOG_READERS 32u
+constexpr unsigned LOG_READERS = 32;
 /* Bytes of free LMDB pages whose disk blocks an idle log keeps when it releases disk space. Even on
  * a full disk, the next deletion of entries must write some pages. The amount is approximate,
  * because a run of adjacent free pages is released as a whole. */
-#define LOG_IDLE_KEPT_BYTES (3u << 20)
+constexpr size_t LOG_IDLE_KEPT_BYTES = 3 << 20;
 
 static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");
 
 /* Maximum size of the log's LMDB file, in bytes. This only reserves address space; the disk is the
  * real limit. */
-#define LOG_MAX_SIZE ((uint64_t)256 << 30)
+constexpr uint64_t LOG_MAX_SIZE = (uint64_t)256 << 30;
 /* The log's map takes at most the free address space divided by this. The store needs the rest. */
-#define LOG_ADDRESS_PART 8u
+constexpr unsigned LOG_ADDRESS_PART = 8;
 
 #endif
