@@ -208,7 +208,8 @@ START_TEST(a_login_ends_with_its_password_its_user_or_the_auth_setting)
     stored_put_user_with_password("web", "", HASH);
     login = login_of("web");
     stored_put_user_with_password("job", "", HASH);
-    ck_assert_str_ne(login_of("job").login_token, login.login_token);
+    auto next_login = login_of("job");
+    ck_assert_str_ne(next_login.login_token, login.login_token);
     ck_assert(is_known(login.login_token));
 
     stored_put_user_with_password("web", "", HASH); /* a new generation */
@@ -380,7 +381,7 @@ END_TEST
 
 static void describe(void *text, const struct user_info *f)
 {
-    bytes_printf(text, "%.*s:%d%s%s%s%s ", (int)f->name.size, (const char *)f->name.data, f->source,
+    bytes_printf(text, "%.*s:%u%s%s%s%s ", (int)f->name.size, (const char *)f->name.data, f->source,
                  f->shadows_stored ? ",hides" : "", f->roles.size > 0 ? ",roles" : "",
                  f->limits.requests != 0 ? ",limited" : "", f->last_use_s > time(NULL) - 600 ? ",used" : "");
 }

@@ -200,7 +200,8 @@ START_TEST(without_a_file_a_valid_certificate_has_all_permissions)
               users_may_range(test_users(), &u, PERMISSION_WRITE, NO_KEY, NO_KEY));
     ck_assert(!identifies("", "web", "has expired", &u) &&
               !users_may_range(test_users(), &u, PERMISSION_READ, V("a"), V("b")));
-    ck_assert_str_eq(users_log_name(&u).text, "-");
+    auto log_name = users_log_name(&u);
+    ck_assert_str_eq(log_name.text, "-");
     ck_assert(!users_identify(test_users(), V("Bearer x"), NULL, &u));
 }
 END_TEST

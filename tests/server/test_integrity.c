@@ -644,7 +644,8 @@ static void expect_quarantine_for_entry(raft_index index)
     snprintf(expected, sizeof expected, "entry %llu cannot be applied", (unsigned long long)index);
     ck_assert_int_eq(m.s.lifecycle.failure, 0);
     ck_assert(integrity_is_quarantined(&m.s));
-    ck_assert_str_eq(integrity_public_reason(&m.s).text, expected);
+    auto public_reason = integrity_public_reason(&m.s);
+    ck_assert_str_eq(public_reason.text, expected);
 }
 
 /* `raftd recover -before` needs the entry's number. */

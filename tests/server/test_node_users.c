@@ -89,8 +89,9 @@ START_TEST(a_change_counts_before_its_response_and_before_a_later_read)
         ck_assert_int_eq(has_user(reader, "web"), round % 2);
         ck_assert_uint_eq(service_auth_status(reader->node).revision, 1 + (unsigned)round);
     }
-    ck_assert_mem_eq(service_auth_status(servers[0].node).login_key, service_auth_status(servers[1].node).login_key,
-                     AUTH_LOGIN_KEY_SIZE);
+    auto first = service_auth_status(servers[0].node);
+    auto second = service_auth_status(servers[1].node);
+    ck_assert_mem_eq(first.login_key, second.login_key, AUTH_LOGIN_KEY_SIZE);
     ck_assert_int_eq(change(&servers[1], AUTH_USER_ADD, "web"), SERVICE_NOT_LEADER);
     close_all();
 }

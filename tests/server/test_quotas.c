@@ -108,7 +108,8 @@ START_TEST(only_a_measurement_makes_a_prefix_full)
     set("a/1", 5);
     ck_assert(measures());
     ck_assert_uint_eq(quotas_reject(&m.s, ALL), 0);
-    ck_assert_str_eq(condition().text, "");
+    auto raised = condition();
+    ck_assert_str_eq(raised.text, "");
     close_leader();
 }
 END_TEST

@@ -216,7 +216,7 @@ static const char *permissions_of(enum auth_kind kind, const char *name)
         size += sprintf(text + size, " %.*s", (int)role.size, role.data);
     while (auth_permissions_take(&r.permissions, &p))
         size +=
-            sprintf(text + size, " %d:%.*s..%.*s", p.access, (int)p.key.size, p.key.data, (int)p.end.size, p.end.data);
+            sprintf(text + size, " %u:%.*s..%.*s", p.access, (int)p.key.size, p.key.data, (int)p.end.size, p.end.data);
     return size > 0 ? text + 1 : text;
 }
 
@@ -585,7 +585,8 @@ START_TEST(a_snapshot_has_them)
     last = id.pos.index;
     ck_assert_uint_eq(hash_of_store(), hash);
     check_filled();
-    ck_assert_mem_eq(auth_mirror_status(mirror).login_key, before.login_key, AUTH_LOGIN_KEY_SIZE);
+    auto after = auth_mirror_status(mirror);
+    ck_assert_mem_eq(after.login_key, before.login_key, AUTH_LOGIN_KEY_SIZE);
     close_store();
     ck_assert_uint_eq(verify("kv").census.users, 2);
     ck_assert_uint_eq(faults, 0);

@@ -315,7 +315,8 @@ START_TEST(a_restored_store_gets_the_given_position)
     ck_assert_uint_eq(position_of(to).applied.index, 100);
     ck_assert_uint_eq(position_of(to).applied.term, 9);
     ck_assert_uint_eq(position_of(to).config_index, 100);
-    ck_assert_str_eq(position_of(to).members.list[0].name, "nine");
+    auto loaded = position_of(to);
+    ck_assert_str_eq(loaded.members.list[0].name, "nine");
     ck_assert_int_eq(kv_read_txn_open(to, &v), 0);
     ck_assert_int_eq(view_get(v, view_of_text("key7"), &value, &index), 0);
     ck_assert_uint_eq(value.size, 4900);

@@ -419,7 +419,8 @@ START_TEST(a_quarantine_survives_a_restart_and_ends_with_a_load)
     ck_assert(position_of(s).quarantined);
     reopen();
     ck_assert(position_of(s).quarantined);
-    ck_assert_str_eq(position_of(s).quarantine_reason, "it differs");
+    auto reopened = position_of(s);
+    ck_assert_str_eq(reopened.quarantine_reason, "it differs");
     ck_assert_int_eq(get("a"), 0); /* whether it may be read is decided elsewhere */
     ck_assert_int_eq(kv_store_load(s, 7, temp_path("dump"), &cancel), 0);
     ck_assert(!position_of(s).quarantined);
