@@ -131,7 +131,8 @@ function findingsOfConditions() {
 
 /** @returns {Finding[]} */
 function findingsOfVersions() {
-  const versions = [...new Set(members().flatMap(m => versionOf(m) ?? []))].sort();
+  const versions = [...new Set(members().flatMap(m => versionOf(m) ?? []))]
+    .sort((a, b) => a.localeCompare(b, 'en', {numeric: true}));
   if (versions.length < 2) return [];
   return [{tone: 'warn', title: `The members run ${list(versions)}`, detail: 'Complete the upgrade.'}];
 }

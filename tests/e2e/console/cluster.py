@@ -87,8 +87,8 @@ def rare_faults():
     rewrite("/status", r'"checked_ms":\d+,"failures":0', '"checked_ms":0,"failures":2')
     shows("#headline h1", "are healthy$")
     shows("#members", r"ago, unchanged under 1 s ago\s+Backups\s+1, 2 failures")
-    shows_problem_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
-                     r"^The members run 0\.0\.1 and \d")
+    shows_problem_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.9.0"',
+                     r"^The members run 0\.9\.0 and \d")  # as text, 0.10.0 would come first
 
 
 def distant_member():
