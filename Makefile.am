@@ -107,8 +107,8 @@ EXTRA_DIST += \
 	scripts/check/advice.py \
 	scripts/check/comments.sh \
 	scripts/check/cppcheck.cfg \
-	scripts/check/eslint.json \
-	scripts/check/flake8.cfg \
+	scripts/check/eslint.config.mjs \
+	scripts/check/ruff.toml \
 	scripts/check/wording.sh \
 	scripts/clients/node/LICENSE \
 	scripts/clients/node/README.md \
@@ -160,5 +160,5 @@ compile_commands.json: Makefile $(srcdir)/scripts/build/compile-commands.sh
 		$(CURL_CFLAGS) $(FUSE_CFLAGS) >$@.new && mv $@.new $@
 
 lint:
-	$(top_srcdir)/scripts/lint.sh
+	RAFTD_BUILD=$(abs_builddir) $(top_srcdir)/scripts/lint.sh
 .PHONY: lint

@@ -113,6 +113,11 @@ skip_part() {
     echo "SKIPPED in part: $*"
 }
 
+# has_node: whether PATH has Node.js 26 or later.
+has_node() {
+    node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null
+}
+
 # need_programs NAME...: skips the test if one of them is missing.
 need_programs() {
     local name

@@ -12,7 +12,7 @@ cd "$dir" || exit 1
 
 declare -A interpreters=([py]=/usr/bin/python3 [aio]=/usr/bin/python3 [mjs]=node)
 languages=(py mjs)
-if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+if ! has_node; then
     skip_part "the JavaScript client needs Node.js 26"
     languages=(py)
 fi

@@ -10,7 +10,7 @@ umask 077
 
 declare -A interpreters=([py]=$python [mjs]=node) watchers=() holders=() waiters=() fences=()
 languages=(py mjs)
-if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+if ! has_node; then
     skip_part "the JavaScript recipes need Node.js 26"
     languages=(py)
 fi

@@ -93,7 +93,7 @@ ctl del v/13
 hides restore -prefix v/ dump
 gives 0 $'v/15\n +-\\{"host": "db", "password": "\\*{8}"\\}\n +\\+\\{"host"' restore -prefix v/ dump -dry-run
 
-if node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+if has_node; then
     cp "$top"/src/console/secrets.js .
     echo '{"type": "module"}' >package.json
     equals "the console masks these keys" "$expected" "$(node -e 'import("./secrets.js").then(({isSensitive}) =>

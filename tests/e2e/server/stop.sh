@@ -71,7 +71,7 @@ run_go() { exec ./stop_client "$(endpoints https://)"; }
 clients=()
 if [ "$server" = raftd ]; then
     clients+=(raftctl python forwarding)
-    if node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+    if has_node; then
         clients+=(node)
     else
         skip_part "the JavaScript client needs Node.js 26"
