@@ -52,7 +52,8 @@ lint_analyzer() {
 lint_cppcheck() {
     has cppcheck || return 0
     [ ${#own_sources[@]} -gt 0 ] || return 0
-    cppcheck --quiet --library=scripts/check/cppcheck.cfg --std=c11 --language=c --enable=warning,performance,portability \
+    cppcheck --quiet --library=scripts/check/cppcheck.cfg --std=c23 --language=c --enable=warning,performance,portability \
         --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
-        --suppress=normalCheckLevelMaxBranches -Isrc -Itests -D_GNU_SOURCE -j "$(nproc)" "${own_sources[@]}"
+        --suppress=normalCheckLevelMaxBranches -Isrc -Itests -D_GNU_SOURCE '-DPACKAGE_VERSION="lint"' \
+        -j "$(nproc)" "${own_sources[@]}"
 }

@@ -8,7 +8,7 @@
 static const struct {
     const char *text;
     int errnos[7]; /* that mean this error, then 0 */
-} errors[] = {
+} errors[ERR_INVALID - ERR_IO + 1] = {
     [0] = {"input/output error", {}}, /* ERR_IO, the first one */
     [ERR_NO_SPACE - ERR_IO] = {"no space left", {ENOSPC, EDQUOT, EFBIG}},
     [ERR_CORRUPT - ERR_IO] = {"stored data is corrupt", {}},

@@ -292,7 +292,8 @@ static bool take_if_complete(struct accept_queue *q, int fd, struct pending_conn
 
         if (c->fd != fd)
             continue;
-        switch (c->tls != NULL ? check_tls_input(c) : check_input(q, c)) {
+        const enum input input = c->tls != NULL ? check_tls_input(c) : check_input(q, c);
+        switch (input) {
         case INPUT_REJECTED:
             *out = (struct pending_connection){.fd = -1, .from = c->from, .rejection = c->rejection};
             drop(q, i);

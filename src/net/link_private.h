@@ -66,8 +66,9 @@ struct link {
     int rest_count;
 };
 
-bool link_is_usable(struct link *l);                        /* true if open and not interrupted */
-enum err link_close_on_error(struct link *l, enum err err); /* closes the link if err is not 0; returns err */
+bool link_is_usable(struct link *l); /* true if open and not interrupted */
+/* Closes the link if `err` is not 0. Returns `err`. */
+enum err link_close_on_error(struct link *l, enum err err);
 enum err link_io_error(const struct link *l, enum err err); /* maps a TLS error to a link error */
 
 /* Reads until the frame at l->begin is complete. Its payload may have at most `limit` bytes. */

@@ -281,17 +281,19 @@ enum err replay_run_file(struct replay *p, const char *path, struct why *why)
 {
     FILE *file = fopen(path, "re");
     struct stat st;
-    const bool opened = file != NULL && fstat(fileno(file), &st) == 0;
-    bytes_auto_t all = {.limit = opened ? (size_t)st.st_size : 0};
+
+    if (file == NULL)
+        return why_set(why, err_from_errno(errno), "%s cannot be read: %s", path, strerror(errno));
+    const bool has_size = fstat(fileno(file), &st) == 0;
+    bytes_auto_t all = {.limit = has_size ? (size_t)st.st_size : 0};
     enum err err = 0;
 
-    if (opened && all.limit > 0)
+    if (all.limit > 0)
         all.size = fread(bytes_reserve(&all, all.limit), 1, all.limit, file);
-    if (!opened || ferror(file))
+    if (!has_size || ferror(file))
         err = why_set(why, err_from_errno(errno), "%s cannot be read: %s", path, strerror(errno));
     else
         replay_run(p, bytes_view(&all));
-    if (file != NULL)
-        fclose(file);
+    fclose(file);
     return err;
 }

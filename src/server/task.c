@@ -197,8 +197,8 @@ static struct timespec time_of(raft_time ms)
     return clock_timespec(ms == RAFT_NEVER ? ms / 1000 : ms * 1000);
 }
 
-/* The thread sanitizer of gcc 12 knows sem_post but not sem_clockwait, so it is told that one
- * happens before the other. */
+/* GCC's thread sanitizer knows sem_post but not sem_clockwait, so it is told that one happens
+ * before the other. */
 static void await_post(sem_t *wake, raft_time until)
 {
     struct timespec at = time_of(until);

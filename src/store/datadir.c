@@ -490,7 +490,8 @@ enum err datadir_record_seen_cluster(struct datadir *d, struct why *why)
 
     CHECK(identity_state(&next) == IDENTITY_BLANK);
     next.has_seen_cluster = true;
-    const enum err err = datadir_check_files(d, false, why); /* an operator may have put the data back */
+    /* An operator may have put the data back. */
+    const enum err err = datadir_check_files(d, false, why);
     return err != 0 ? err : datadir_save(d, &next, why);
 }
 

@@ -152,7 +152,8 @@ enum err datadir_check_files(struct datadir *d, bool store_is_replaced, struct w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 enum err datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-enum err datadir_record_seen_cluster(struct datadir *d, struct why *why); /* sets `has_seen_cluster` */
+/* Sets `has_seen_cluster`. */
+enum err datadir_record_seen_cluster(struct datadir *d, struct why *why);
 /* The transitions of enum identity_state. Each is one atomic datadir_save. */
 enum err datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why);
 /* Takes `cluster`, `id`, `joined` and `has_etcd_data` from `given`. */

@@ -470,7 +470,7 @@ static unsigned lines_of(enum profile profile, const char *method, const char *p
     end_world(w);
     dup2(real_stderr, STDERR_FILENO);
     close(real_stderr);
-    rewind(log);
+    ck_assert_int_eq(fseek(log, 0, SEEK_SET), 0);
     while (fgets(line, sizeof line, log) != NULL)
         count += strstr(line, "request of an administrator") != NULL;
     fclose(log);

@@ -46,8 +46,10 @@ static void check_comparison(struct txn_step step, const struct record *r)
 {
     int holds[TXN_NOT_EQUAL + 1];
 
-    for (step.relation = TXN_EQUAL; step.relation <= TXN_NOT_EQUAL; step.relation++)
-        holds[step.relation] = txn_holds(&step, r);
+    for (int relation = TXN_EQUAL; relation <= TXN_NOT_EQUAL; relation++) {
+        step.relation = (uint8_t)relation;
+        holds[relation] = txn_holds(&step, r);
+    }
     CHECK(holds[TXN_NOT_EQUAL] == holds[TXN_GREATER] + holds[TXN_LESS]);
     CHECK(holds[TXN_EQUAL] + holds[TXN_NOT_EQUAL] == (step.target != TXN_VALUE || r->revision != 0));
 }

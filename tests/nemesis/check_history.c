@@ -186,8 +186,7 @@ int main(int argc, char **argv)
     while (fgets(text, sizeof text, in) != NULL) {
         if (count == room) {
             room = room == 0 ? 1024 : 2 * room;
-            lines = realloc(lines, room * sizeof *lines);
-            CHECK(lines != NULL);
+            lines = xrealloc(lines, room * sizeof *lines);
         }
         if (!parse(text, &lines[count++])) {
             fprintf(stderr, "check_history: not an operation: %s", text);

@@ -220,7 +220,7 @@ static bool record_script(const struct sim_run *run, uint64_t seed, struct scrip
     recorded.record = tmpfile();
     CHECK(recorded.record != NULL);
     failed = run_fails(&recorded, seed);
-    rewind(recorded.record);
+    CHECK(fseek(recorded.record, 0, SEEK_SET) == 0);
     text[fread(text, 1, sizeof text - 1, recorded.record)] = '\0';
     fclose(recorded.record);
     CHECK(script_parse(text, s, &line));

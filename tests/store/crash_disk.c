@@ -14,6 +14,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "store_test.h"
 
 #define SECTOR      512u
@@ -226,8 +227,7 @@ static void make_room(struct file *f, size_t size)
     if (size > f->room) {
         size_t room = 2 * size;
 
-        f->safe = realloc(f->safe, room);
-        ck_assert_ptr_nonnull(f->safe);
+        f->safe = xrealloc(f->safe, room);
         memset(f->safe + f->room, 0, room - f->room);
         f->room = room;
     }
@@ -269,8 +269,7 @@ static void writes(int fd, unsigned file, const void *data, size_t size, off_t o
     memcpy(w.data, data, size);
     if (disk.pending_count == disk.pending_room) {
         disk.pending_room = 2 * disk.pending_room + 64;
-        disk.pending = realloc(disk.pending, disk.pending_room * sizeof *disk.pending);
-        ck_assert_ptr_nonnull(disk.pending);
+        disk.pending = xrealloc(disk.pending, disk.pending_room * sizeof *disk.pending);
     }
     disk.pending[disk.pending_count++] = w;
     look();

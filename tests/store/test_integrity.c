@@ -208,7 +208,7 @@ static void change_key(const char *key, size_t byte)
         at[byte] ^= 1;
         at++;
     }
-    rewind(f);
+    ck_assert_int_eq(fseek(f, 0, SEEK_SET), 0);
     ck_assert_uint_eq(fwrite(data, 1, size, f), size);
     fclose(f);
 }

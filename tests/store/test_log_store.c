@@ -503,7 +503,7 @@ START_TEST(a_flipped_bit_is_found)
         if (memcmp(data + i, "a value that is easily found", 28) == 0)
             data[i] ^= 1;
     }
-    rewind(f);
+    ck_assert_int_eq(fseek(f, 0, SEEK_SET), 0);
     ck_assert_uint_eq(fwrite(data, 1, size, f), size);
     fclose(f);
     open_log();

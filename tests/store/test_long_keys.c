@@ -306,7 +306,7 @@ static void corrupt_text(const char *text)
     ck_assert_uint_lt(size, sizeof data);
     for (char *at = data; (at = memmem(at, size - (size_t)(at - data), text, strlen(text))) != NULL; at++)
         *at ^= 1;
-    rewind(f);
+    ck_assert_int_eq(fseek(f, 0, SEEK_SET), 0);
     ck_assert_uint_eq(fwrite(data, 1, size, f), size);
     fclose(f);
 }

@@ -125,7 +125,8 @@ static enum err read_auth_setting(const json_t *body, struct user_request *r, st
 static const struct form {
     const char *fields;
     bool has_name;
-    enum err (*read_others)(const json_t *body, struct user_request *r, struct why *why); /* or NULL */
+    /* This may be NULL. */
+    enum err (*read_others)(const json_t *body, struct user_request *r, struct why *why);
 } forms[] = {
     [FIELDS_OF_ADDITION] = {"name, rights", true, read_addition},
     [FIELDS_OF_PERMISSIONS] = {"name, rights", true, read_some_permissions},

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/pem.h"
 #include "ctl/io/exit_status.h"
 
@@ -55,7 +56,7 @@ static void check_pair(const char *cert_file, const char *key_file)
         fclose(file);
         file = open_regular("-key", key_file);
     }
-    rewind(file);
+    CHECK(fseek(file, 0, SEEK_SET) == 0); /* it is a regular file */
     EVP_PKEY *key = PEM_read_PrivateKey(file, NULL, NULL, no_password);
     const bool has_certificate = certificate != NULL, has_key = key != NULL;
     const bool matches = has_certificate && has_key && X509_check_private_key(certificate, key) == 1;

@@ -223,8 +223,9 @@ static void read_location(const char *url, struct http_response *response)
     struct view rest = view_of_text(url);
 
     response->leader_speaks_tls = text_skip(&rest, "https://");
+    /* If the address is too long, the leader stays unknown. */
     if (response->leader_speaks_tls || text_skip(&rest, "http://"))
-        (void)text_copy(response->leader, sizeof response->leader, text_cut(&rest, '/')); /* else it stays empty */
+        (void)text_copy(response->leader, sizeof response->leader, text_cut(&rest, '/'));
 }
 
 /* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. Release 0.3.0 has the

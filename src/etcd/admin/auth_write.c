@@ -31,6 +31,7 @@ static const struct {
 
 static bool is_known_to_etcd(enum auth_outcome outcome)
 {
+    /* cppcheck-suppress arrayIndexOutOfBounds ; it cannot evaluate the count */
     return outcome < countof(errors) && errors[outcome].text != NULL;
 }
 

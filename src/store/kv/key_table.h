@@ -64,7 +64,7 @@ struct key_cursor {
  * the following key. */
 enum err key_cursor_find(struct key_cursor *c, struct view key);  /* to exactly `key` */
 enum err key_cursor_seek(struct key_cursor *c, struct view from); /* to the first key >= `from` */
-enum err key_cursor_next(struct key_cursor *c);                   /* from the current key to the next */
+enum err key_cursor_next(struct key_cursor *c);                   /* to the next key */
 /* Returns the id of the current key's last link, or 0 if the key is short. The tails are sorted by
  * these ids. */
 uint64_t key_cursor_link(const struct key_cursor *c);
