@@ -14,6 +14,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
 #include "store/disk/limits.h"
@@ -25,7 +26,8 @@ struct path path_add(const char *path, const char *suffix)
 {
     struct path sum;
 
-    snprintf(sum.text, sizeof sum.text, "%s%s", path, suffix);
+    /* Truncation is intended (file.h). */
+    CHECK(snprintf(sum.text, sizeof sum.text, "%s%s", path, suffix) >= 0);
     return sum;
 }
 
