@@ -26,6 +26,9 @@
 #define SERVER_PACKAGE  "raftd_*.deb"
 #define CLIENT_PACKAGE  "raftd-client_*.deb"
 #define UPLOAD_PACKAGES "age rclone zstd"
+/* Of several versions of a package, apt-get installs the one that is named last. The shell would
+ * sort them as text, which puts 0.9.0 after 0.10.0. */
+#define BY_VERSION(pattern) "$(ls -v " pattern ")"
 
 void steps_init(struct steps *s, const char *dir)
 {
@@ -110,7 +113,7 @@ static void install(struct steps *s, const struct machines *list, enum upload_ki
         steps_say(s, "Put the packages built by scripts/package.sh into this directory, and install them:");
     bytes_printf(&command,
                  "tar -c %sraftd*.deb | ssh root@$h" GOES_ON
-                 "'tar -x && apt-get update && apt-get install -y ./%sraftd*.deb%s'; done",
+                 "'tar -x && apt-get update && apt-get install -y " BY_VERSION("./%sraftd*.deb") "%s'; done",
                  place, place, kind != UPLOADS_NONE ? " " UPLOAD_PACKAGES : "");
     add_command(s, &command);
 }
@@ -288,7 +291,7 @@ static void append_installation(struct bytes *command, const char *packages)
     if (place != NULL)
         bytes_printf(command,
                      GOES_ON "tar -c %s%s | ssh root@$h 'tar -x && apt-get update &&'" GOES_ON
-                             "    apt-get install -y " UPLOAD_PACKAGES " ./%s%s || exit;",
+                             "    apt-get install -y " UPLOAD_PACKAGES " " BY_VERSION("./%s%s") " || exit;",
                      place, packages, place, packages);
     else
         bytes_append_text(command, GOES_ON "ssh root@$h 'apt-get update && apt-get install -y " UPLOAD_PACKAGES

@@ -90,9 +90,7 @@ first_version=$(dpkg-deb -f "${first_packages[0]}" Version | cut -d + -f 1)
 eventually "they run $first_version" 10 has_versions "$first_version"{,,}
 begin_load
 
-rm raftd*.deb
-cp "$package" .
-for host in "${hosts[@]}"; do on "$host" 'rm raftd*.deb'; done
+cp "$package" . # beside the earlier package, which the upgrade must not choose
 type_example roll
 type_example upgrade
 eventually "all members run $version" 10 has_versions "$version"{,,}
