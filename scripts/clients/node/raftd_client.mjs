@@ -236,7 +236,7 @@ const toTimeout = seconds => Number.isNaN(seconds) ? Infinity : toNumber(seconds
 /** @param {any} signal @returns {AbortSignal | undefined} */
 function toSignal(signal) {
   if (!signal) return undefined;
-  if (typeof signal.aborted !== 'boolean') throw wrongType('signal', 'an AbortSignal', signal);
+  if (!(signal instanceof AbortSignal)) throw wrongType('signal', 'an AbortSignal', signal);
   return signal;
 }
 
