@@ -40,12 +40,28 @@ lint_paths() {
     clang_tidy '-bugprone-*,-cert-*,-misc-*,-performance-*,-readability-*'
 }
 
-# gcc's analysis of all paths through a function. Its reports are warnings, so the output decides,
+# find_gcc: prints a GCC that can compile raftd. The build's compiler may be clang instead.
+find_gcc() {
+    local compiler
+    for compiler in ${CC:+"$CC"} gcc gcc-16; do
+        if CC=$compiler find_compiler &>/dev/null && $compiler -fanalyzer -E -x c /dev/null &>/dev/null; then
+            echo "$compiler"
+            return 0
+        fi
+    done
+    return 1
+}
+
+# GCC's analysis of all paths through a function. Its reports are warnings, so the output decides,
 # not the status.
 lint_analyzer() {
-    local said
-    has gcc || return 0
-    said=$(printf '%s\n' "${own_sources[@]}" | in_parallel 1 gcc "${flags[@]}" -O1 -fanalyzer -S -o /dev/null 2>&1) || true
+    local said gcc
+    if ! gcc=$(find_gcc); then
+        left_out+=("the analyzer needs GCC 16, in CC or on PATH")
+        return 0
+    fi
+    # shellcheck disable=SC2086 # CC can have options
+    said=$(printf '%s\n' "${own_sources[@]}" | in_parallel 1 $gcc "${flags[@]}" -O1 -fanalyzer -S -o /dev/null 2>&1) || true
     [ -z "$said" ] || { say "$said"; return 1; }
 }
 
