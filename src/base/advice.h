@@ -1,9 +1,10 @@
 /* advice.h -- makes messages name the options that the operator can set. They are written with
  * raftd's options, but a server that is started as etcd has etcd's flags and RAFTD_* variables.
  *
- * why_set, conditions_raise, reconfig_refuse, response_send_error and verify_error translate their
- * formats. Pass any other message that names an option through `advice`. The event name of a log
- * line must stay as it is. scripts/check/advice.py finds the messages that lack the call. */
+ * why_printf, why_set, conditions_raise, reconfig_refuse, response_send_error and verify_error
+ * translate their formats. Pass any other message that names an option through `advice`. The event
+ * name of a log line must stay as it is. scripts/check/advice.py finds the messages that lack the
+ * call. */
 #ifndef BASE_ADVICE_H
 #define BASE_ADVICE_H
 

@@ -7,7 +7,7 @@
 struct quota_name quota_name(const struct quota *q)
 {
     bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
-    struct quota_name name = {""};
+    struct quota_name name = {};
 
     text_percent_encode(&encoded, quota_prefix(q));
     CHECK(text_copy(name.text, sizeof name.text, bytes_view(&encoded)) == 0);

@@ -16,7 +16,7 @@ struct timestamp timestamp_of(uint64_t wall_ms)
 {
     const uint64_t ms = MIN(wall_ms, LAST_MS);
     const time_t seconds = (time_t)(ms / 1000);
-    struct timestamp out = {""};
+    struct timestamp out = {};
     struct tm parts = {};
     size_t size = 0;
 

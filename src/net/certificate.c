@@ -127,7 +127,7 @@ static bool is_shown_as_it_is(unsigned char c)
 struct formatted_name certificate_format_name(const char *name)
 {
     static const char cut[] = "...";
-    struct formatted_name shown = {""};
+    struct formatted_name shown = {};
     size_t size = 0;
 
     for (const unsigned char *c = (const unsigned char *)name; *c != '\0'; c++) {

@@ -84,7 +84,7 @@ static enum err check_unchanged(const struct options *o, const char *datadir, co
 {
     const struct path path = path_add(datadir, ETCD_TAKEOVER_FILE);
     const struct takeover_checksum found = takeover_draft_checksum(etcd);
-    struct takeover_checksum saved = {""};
+    struct takeover_checksum saved = {};
     const int size = file_load(path.text, saved.text, sizeof saved.text - 1);
 
     if (size < 0 && size != ERR_NOT_FOUND)

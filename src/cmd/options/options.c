@@ -39,7 +39,7 @@ static bool is_blank(const char *text)
 
 /* How numbers of a kind are parsed, and how messages show them; units in descending order. */
 struct number_kind {
-    int (*parse)(const char *text, uint64_t max, uint64_t *out);
+    enum err (*parse)(const char *text, uint64_t max, uint64_t *out);
     const char *forms;
     struct {
         uint64_t size;

@@ -18,7 +18,7 @@
 static struct timestamp compact_time(uint64_t ms)
 {
     const struct timestamp full = timestamp_of(ms);
-    struct timestamp compact = {""};
+    struct timestamp compact = {};
     size_t size = 0;
 
     for (const char *c = full.text; *c != '\0'; c++) {

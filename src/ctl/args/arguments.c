@@ -96,7 +96,7 @@ static uint64_t parse_long_time_ms(const struct ctl_option *o, const char *text)
 
 static struct when parse_when(const struct ctl_option *o, const char *text)
 {
-    struct when when = {""};
+    struct when when = {};
     struct why why;
 
     if (when_parse(text, &when, &why) != 0)

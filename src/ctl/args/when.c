@@ -238,7 +238,7 @@ struct when when_in_local_time(const char *rfc_3339)
 
 struct when_words when_with_zone(const char *rfc_3339)
 {
-    struct when_words words = {""};
+    struct when_words words = {};
     uint64_t utc_ms = 0;
 
     if (!time_of(rfc_3339, &utc_ms))

@@ -115,7 +115,7 @@ static struct series_pair series_of(const struct timeline *t, const struct segme
 static void replace_series(struct timeline *t, struct series_pair pair)
 {
     const struct catalogue *c = &t->scan.catalogue;
-    struct archive_file_name name = {""};
+    struct archive_file_name name = {};
     uint64_t begin = UINT64_MAX;
 
     for (const struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {

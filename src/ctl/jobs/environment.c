@@ -181,7 +181,7 @@ static void read_prefixes(struct variables *all, struct ctl *ctl)
     const uint64_t deadline_ms = clock_now_ms() + ctl->client.options.timeout_ms;
 
     for (;;) {
-        struct when at = {""};
+        struct when at = {};
         enum outcome outcome = add_prefix(all, ctl, 0, &at);
 
         snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.response.index);

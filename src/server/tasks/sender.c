@@ -409,10 +409,10 @@ static int send_now(struct sender_job *j)
     return link_send_now(j->link, j->type, parts, 1 + (int)j->count, &j->refusal);
 }
 
-/* Sends what send_now, which returned `err`, has left. */
-static enum err send_rest(struct sender_job *j, enum err err)
+/* Sends what send_now, which returned `result`, has left. */
+static enum err send_rest(struct sender_job *j, int result)
 {
-    return err == LINK_UNSENT ? link_send_rest(j->link, (int)j->c.election_ms, &j->refusal) : err;
+    return result == LINK_UNSENT ? link_send_rest(j->link, (int)j->c.election_ms, &j->refusal) : result;
 }
 
 /* Opens the link unless it is open, and tells about this member. */
