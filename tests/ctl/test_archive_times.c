@@ -116,7 +116,7 @@ static void run_for(uint64_t steps, const int64_t *error_ms)
 
 /* ---- searching ---- */
 
-static int find_before(void *, raft_index before, struct dated_revision *out)
+static enum err find_before(void *, raft_index before, struct dated_revision *out)
 {
     if (before > 1)
         *out = (struct dated_revision){before - 1, times[before - 1]};

@@ -46,7 +46,7 @@ static enum err find(void *context, struct view key, unsigned flags, struct reco
     return 0;
 }
 
-static int write_change(void *context, const struct record *r)
+static enum err write_change(void *context, const struct record *r)
 {
     struct table *t = context;
     const size_t i = place_of(t, r->key);

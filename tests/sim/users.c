@@ -116,7 +116,7 @@ static enum err find(void *context, struct view key, unsigned flags, struct reco
     return ERR_NOT_FOUND;
 }
 
-static int write_change(void *context, const struct record *r)
+static enum err write_change(void *context, const struct record *r)
 {
     struct kv_store *s = context;
 

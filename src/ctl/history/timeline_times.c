@@ -29,7 +29,7 @@ static void read_segment(struct walk *w)
 }
 
 /* The rule never asks for a revision twice. */
-static int find_before(void *walk, raft_index revision, struct dated_revision *out)
+static enum err find_before(void *walk, raft_index revision, struct dated_revision *out)
 {
     struct walk *w = walk;
 

@@ -84,7 +84,7 @@ static struct archive_point point_at(const struct timeline *t, uint64_t place)
     return point;
 }
 
-static int find_before(void *timeline, raft_index place, struct dated_revision *out)
+static enum err find_before(void *timeline, raft_index place, struct dated_revision *out)
 {
     struct timeline *t = timeline;
 

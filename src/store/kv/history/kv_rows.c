@@ -413,7 +413,7 @@ static enum err read_old_in_store(void *context, struct view key, struct history
 }
 
 /* The old record keeps its stored hash, so that corruption stays corruption. */
-static int append_in_store(void *context, const struct history_row *row, const struct record *old)
+static enum err append_in_store(void *context, const struct history_row *row, const struct record *old)
 {
     struct kv_store *s = context;
 
