@@ -18,7 +18,7 @@ packages_to_test_package="$packages_to_package lintian"
 packages_to_test_all="chromium-driver haproxy iproute2 nftables patchelf systemd tzdata"
 # The last release's package.sh demands build-essential.
 packages_to_emulate="build-essential qemu-system-x86 qemu-utils mmdebstrap e2fsprogs iproute2 openssh-client systemd tzdata"
-packages_to_fuzz="clang-22 libclang-rt-22-dev"
+packages_to_fuzz="clang-22 libclang-rt-22-dev llvm-22"
 packages_to_cross_build="clang-22 lld-22"
 packages_to_lint="clang-22 clang-format-22 clang-tidy-22 shellcheck mandoc"
 
