@@ -105,7 +105,7 @@ gives 0 'service.d/offsite.conf.*On store, run.*h=vault' init offsite "$odd" -ar
 equals "another remote keeps the key" "$key" "$(<raftd-cluster/offsite.key)"
 equals "the remote is saved as typed" "$odd" "$(<raftd-cluster/offsite.remote)"
 equals "systemd gets it as text" 'ReadWritePaths="-/mnt/Anne'\''s \"100%%\" $HOME `id` \\n"' "$(tail -n 1 raftd-cluster/beta/offsite.conf)"
-gives 0 'deb age rclone zstd.*service.d/offsite.conf.*h=vault' init add gamma
+gives 0 '\(ls -v \./raftd\*\.deb\) age rclone zstd.*service.d/offsite.conf.*h=vault' init add gamma
 for file in alpha/raftd.env gamma/raftd.env raftd-archive/archive.env; do
     equals "$file has it" "$odd" "$(option $file OFFSITE_REMOTE)"
 done
