@@ -8,10 +8,10 @@ usage="usage: cluster.sh start [N] [OPTION...]   start members 1 to N (3), each 
        cluster.sh kill [N]                kill -9
        cluster.sh status                  one line a member
        cluster.sh clean                   stop all and delete their data
-environment: RAFTD_CLUSTER_DIR, RAFTD_CLUSTER_PORT (4001), RAFTD_BUILD (build)"
+environment: RAFTD_LOCAL_DIR, RAFTD_LOCAL_PORT (4001), RAFTD_BUILD (build)"
 
-home=${RAFTD_CLUSTER_DIR:-${TMPDIR:-/tmp}/raftd-cluster-$(id -u)}
-first_port=${RAFTD_CLUSTER_PORT:-4001}
+home=${RAFTD_LOCAL_DIR:-${TMPDIR:-/tmp}/raftd-cluster-$(id -u)}
+first_port=${RAFTD_LOCAL_PORT:-4001}
 raftd=$build/raftd
 . "$top/scripts/lib/members.sh"
 

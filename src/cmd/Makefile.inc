@@ -61,6 +61,8 @@ raftd_SOURCES = \
 	src/cmd/options/options.c \
 	src/cmd/options/options.h \
 	src/cmd/options/options_complete.c \
+	src/cmd/options/options_guess.c \
+	src/cmd/options/options_guess.h \
 	src/cmd/options/options_help.c \
 	src/cmd/options/options_quotas.c \
 	src/cmd/options/options_table.c \

@@ -2,7 +2,7 @@
 
 check_PROGRAMS += tests/cmd/test_options
 tests_cmd_test_options_SOURCES = tests/cmd/test_options.c src/cmd/options/options.c src/cmd/options/options_complete.c \
-	src/cmd/options/options_quotas.c \
+	src/cmd/options/options_guess.c src/cmd/options/options_quotas.c \
 	src/cmd/options/options_help.c src/cmd/options/options_table.c src/cmd/options/env_file.c \
 	src/cmd/as_etcd/flag_names.c src/cmd/as_etcd/flags_table.c
 tests_cmd_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)

@@ -565,17 +565,63 @@ END_TEST
 
 START_TEST(unknown_variables_of_the_environment_are_reported)
 {
-    setenv("RAFTD_PROT", "55", 1);
+    setenv("RAFTD_COLOUR", "55", 1);
     setenv("RAFTD_LEARNER", "0", 1);
     ck_assert_int_eq(PARSE("dir"), 0);
-    ck_assert_ptr_nonnull(strstr(o.unknown_variables, "RAFTD_PROT"));
+    ck_assert_ptr_nonnull(strstr(o.unknown_variables, "RAFTD_COLOUR"));
     ck_assert_ptr_null(strstr(o.unknown_variables, "RAFTD_LEARNER"));
     ck_assert_int_eq(PARSE("-api=:1"), 0); /* shaj13 has no such option */
     ck_assert_ptr_nonnull(strstr(o.unknown_variables, "RAFTD_LEARNER"));
-    unsetenv("RAFTD_PROT");
+    unsetenv("RAFTD_COLOUR");
     unsetenv("RAFTD_LEARNER");
     ck_assert_int_eq(PARSE("dir"), 0);
-    ck_assert_ptr_null(strstr(o.unknown_variables, "RAFTD_PROT"));
+    ck_assert_ptr_null(strstr(o.unknown_variables, "RAFTD_COLOUR"));
+}
+END_TEST
+
+static const struct {
+    const char *name, *value;
+    const char *error; /* NULL: it is ignored */
+} variables[] = {
+    {"RAFTD_USERS_FILE", "users", "unknown variable RAFTD_USERS_FILE: did you mean RAFTD_USERS?"},
+    {"RAFTD_USERSFILE", "users", "RAFTD_USERS?"},
+    {"RAFTD_USER", "users", "RAFTD_USERS?"},
+    {"raftd_users", "users", "RAFTD_USERS?"},
+    {"RAFTD__USERS", "users", "RAFTD_USERS?"},
+    {"RAFTD_SECERT", "secret", "RAFTD_SECRET?"},
+    {"RAFTD_TLSCLIENTCA", "ca", "RAFTD_TLS_CLIENT_CA?"},
+    {"RAFTD_TLS-CLIENT-CA", "ca", "RAFTD_TLS_CLIENT_CA?"},
+    {"RAFTD_TLS_CERTIFICATE", "cert", "RAFTD_TLS_CERT?"},
+    {"RAFTD_BACKUP_KEEP_DAILY_N", "1", "RAFTD_BACKUP_KEEP_DAILY?"},
+    {"RAFTD_PORT_NUMBER", "1", "RAFTD_PORT?"},
+    {"RAFTD_DATA_DIR", "data", "RAFTD_DATADIR?"},
+    {"RAFTD_CLIENT_CERT_AUTH", "true", "use -tls-client-ca"},
+    {"RAFTD_USERS_FILE", "", NULL},
+    {"RAFTD_", "1", NULL},
+    {"RAFTD_VENDOR", "1", NULL},
+    {"RAFTD_KEY", "lock/a", NULL}, /* from raftctl lock */
+    {"RAFT_USERS", "of another program", NULL},
+    {"RAFTD_METRICS_SERVICE_HOST", "10.96.0.7", NULL},
+    {"RAFTD_METRICS_SERVICE_PORT_HTTP", "2381", NULL},
+    {"RAFTD_METRICS_PORT", "tcp://10.96.0.7:2381", NULL},
+    {"RAFTD_CLUSTER_PORT", "udp://10.96.0.7:53", NULL},
+    {"RAFTD_PORT_4001_TCP_PROTO", "tcp", NULL},
+    {"RAFTD_ADMIN_PORT_53_UDP_PORT", "53", NULL},
+};
+
+START_TEST(a_variable_that_resembles_an_option_is_refused)
+{
+    for (size_t i = 0; i < countof(variables); i++) {
+        setenv(variables[i].name, variables[i].value, 1);
+        if (variables[i].error != NULL)
+            ck_assert_wrong(variables[i].error, "-check", "dir");
+        else
+            ck_assert_msg(PARSE("dir") == 0, "%s", why.text);
+        unsetenv(variables[i].name);
+    }
+    setenv("RAFTD_JOIN_TIMEOUT", "1s", 1); /* raftexample has only -join */
+    ck_assert_int_eq(PARSE("-cluster=localhost:1", "-port=2"), 0);
+    unsetenv("RAFTD_JOIN_TIMEOUT");
 }
 END_TEST
 
@@ -767,4 +813,5 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
           an_empty_variable_is_not_set, the_variables_of_a_service_are_no_options,
           the_directory_may_come_from_the_environment, errors_name_the_variables,
-          unknown_variables_of_the_environment_are_reported, started_as_etcd_advice_names_flags_and_variables)
+          unknown_variables_of_the_environment_are_reported, a_variable_that_resembles_an_option_is_refused,
+          started_as_etcd_advice_names_flags_and_variables)

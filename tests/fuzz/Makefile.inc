@@ -49,7 +49,7 @@ FUZZ_TARGETS += tests/fuzz/fuzz_message
 tests_fuzz_fuzz_message_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_options
 tests_fuzz_fuzz_options_SOURCES = tests/fuzz/fuzz_options.c src/cmd/options/options.c src/cmd/options/options_complete.c \
-	src/cmd/options/options_quotas.c \
+	src/cmd/options/options_guess.c src/cmd/options/options_quotas.c \
 	src/cmd/options/options_help.c src/cmd/options/options_table.c
 tests_fuzz_fuzz_options_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_pairs

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "cmd/options/options_guess.h"
 #include "cmd/options/options_table.h"
 
 #define VARIABLE_PREFIX  "RAFTD_"
@@ -197,54 +198,10 @@ static bool next_word(enum profile p, struct words *w)
     return true;
 }
 
-/* For etcd's usual options, and other likely names. NULL: it is none of them. */
-static const char *advice_for_foreign(struct view name)
-{
-    static const char clients[] =
-        "use -tls-client-ca FILE, which lists the trusted CAs and requires client certificates";
-    static const char members[] = "members authenticate with -peer-cert, -peer-key and -peer-ca, or with -secret FILE";
-    static const char listening[] = "raftd listens at -port and -peer-port, on the address of -bind";
-    static const char advertising[] = "raftd advertises its -host, with -port and -peer-port";
-    static const char compaction[] = "history retention is set by -history-time and -history-size";
-    static const struct {
-        const char *name, *advice;
-    } foreign[] = {
-        {"data-dir", "the data directory is the last argument, as in raftd -port 4001 /var/lib/raftd"},
-        {"listen-client-urls", listening},
-        {"listen-peer-urls", listening},
-        {"listen-metrics-urls", "raftd calls it -metrics ADDR:PORT"},
-        {"advertise-client-urls", advertising},
-        {"initial-advertise-peer-urls", advertising},
-        {"initial-cluster", "raftd's -cluster HOST:PORT,... lists the members, by their client ports"},
-        {"initial-cluster-state", "-cluster forms a new cluster or joins the one that exists"},
-        {"quota-backend-bytes", "raftd calls it -max-db-size"},
-        {"auto-compaction-retention", compaction},
-        {"auto-compaction-mode", compaction},
-        {"client-cert-auth", clients},
-        {"trusted-ca-file", clients},
-        {"client-ca-file", clients},
-        {"client-ca", clients},
-        {"cert-file", "raftd calls it -tls-cert"},
-        {"key-file", "raftd calls it -tls-key"},
-        {"client-crl-file", "raftd does not support revocation lists: use -users, and omit the revoked names"},
-        {"client-cert-allowed-hostname", "-users FILE lists the common names that -tls-client-ca admits"},
-        {"peer-client-cert-auth", members},
-        {"peer-trusted-ca-file", members},
-        {"peer-cert-file", members},
-        {"peer-key-file", members},
-        {"peer-cert-allowed-cn", members},
-        {"peer-auto-tls", members},
-    };
-
-    for (size_t i = 0; i < countof(foreign); i++)
-        if (text_is_almost(name, view_of_text(foreign[i].name)))
-            return foreign[i].advice;
-    return NULL;
-}
-
 static enum err read_option(const struct words *w, struct options *out, struct why *why)
 {
-    const char *advice = advice_for_foreign(w->name);
+    const struct option *similar = option_almost_spelt(out->profile, w->name);
+    const char *advice = option_advice_for_foreign(w->name);
     char name[NAME_SIZE];
 
     if (w->option != NULL) {
@@ -253,9 +210,8 @@ static enum err read_option(const struct words *w, struct options *out, struct w
         snprintf(name, sizeof name, "-%s", w->option->name);
         return set(w->option, out, name, w->value, why);
     }
-    for (const struct option *o = option_first(out->profile); o != NULL; o = option_next(out->profile, o))
-        if (strlen(o->name) > 2 && text_is_almost(w->name, view_of_text(o->name)))
-            return why_set(why, ERR_INVALID, "unknown option %s: did you mean -%s?", w->word, o->name);
+    if (similar != NULL)
+        return why_set(why, ERR_INVALID, "unknown option %s: did you mean -%s?", w->word, similar->name);
     if (advice != NULL)
         return why_set(why, ERR_INVALID, "unknown option %s: %s", w->word, advice);
     return why_set(why, ERR_INVALID, "unknown option %s; -help lists the options", w->word);
@@ -335,12 +291,24 @@ static bool contains(struct view text, const char *part)
  * RAFTD_PEER_PORT. */
 static bool is_service_port(struct view name, const char *value)
 {
-    return contains(name, "_PORT") && view_starts_with(view_of_text(value), view_of_text("tcp://"));
+    struct view url = view_of_text(value);
+
+    if (!contains(name, "_PORT"))
+        return false;
+    return text_skip(&url, "tcp://") || text_skip(&url, "udp://") || text_skip(&url, "sctp://");
+}
+
+/* As in RAFTD_PORT_4001_TCP_ADDR. */
+static bool has_port_number(struct view name)
+{
+    return contains(name, "_PORT_") && (contains(name, "_TCP") || contains(name, "_UDP") || contains(name, "_SCTP"));
 }
 
 static bool is_of_service(struct view name, const char *value)
 {
-    return contains(name, "_SERVICE_") || contains(name, "_PORT_") || is_service_port(name, value);
+    if (contains(name, "_SERVICE_HOST") || contains(name, "_SERVICE_PORT"))
+        return true;
+    return has_port_number(name) || is_service_port(name, value);
 }
 
 /* The value of a variable, without the blanks at its end that a file with Windows line ends leaves;
@@ -380,24 +348,75 @@ static void add_name(char *list, size_t size, struct view name, const char *rema
                  remark);
 }
 
-/* Lists the variables that begin with RAFTD_ but are ignored: misspelt names, options of another
+static bool is_known_to_any_profile(struct view variable)
+{
+    for (enum profile p = 0; p < PROFILES; p++)
+        if (is_known(p, variable))
+            return true;
+    return false;
+}
+
+static enum err refuse_variable(struct view variable, const char *meant, struct why *why)
+{
+    return why_set(why, ERR_INVALID, "unknown variable %.*s: did you mean %s? If it is not for raftd, unset it",
+                   (int)variable.size, (const char *)variable.data, meant);
+}
+
+/* Ignoring RAFTD_USERS_FILE would leave the keys unprotected. */
+static enum err check_spelling(enum profile p, struct view variable, struct why *why)
+{
+    bytes_auto_t spelt = {.limit = BYTES_NO_LIMIT};
+    char meant[NAME_SIZE];
+
+    for (size_t i = strlen(VARIABLE_PREFIX); i < variable.size; i++)
+        bytes_append_char(&spelt, variable.data[i] == '_' ? '-' : (char)tolower(variable.data[i]));
+    const struct view name = bytes_view(&spelt);
+    const char *advice = option_advice_for_foreign(name);
+    const struct option *o = option_almost_spelt(p, name);
+
+    if (p == PROFILE_RAFTD && text_is_almost(name, view_of_text("datadir")))
+        return refuse_variable(variable, DATADIR_VARIABLE, why);
+    if (o == NULL)
+        o = option_extended_by(p, name);
+    if (o != NULL) {
+        environment_name(o, meant, sizeof meant);
+        return refuse_variable(variable, meant, why);
+    }
+    if (advice != NULL)
+        return why_set(why, ERR_INVALID, "unknown variable %.*s: %s", (int)variable.size, (const char *)variable.data,
+                       advice);
+    return 0;
+}
+
+/* Refuses a misspelt variable. Lists those that are ignored: other names, options of another
  * profile, and ports set by Kubernetes. Other variables of Kubernetes are not listed. */
-static void note_unknown_variables(struct options *out)
+static enum err check_variable(struct view name, const char *value, struct options *out, struct why *why)
+{
+    const bool is_option = is_known(out->profile, name);
+    const bool is_service = is_of_service(name, value);
+
+    if (is_option && is_service)
+        add_name(out->unknown_variables, sizeof out->unknown_variables, name, " (set by Kubernetes for a Service)");
+    if (is_option || is_service)
+        return 0;
+    add_name(out->unknown_variables, sizeof out->unknown_variables, name, "");
+    if (is_blank(value) || is_known_to_any_profile(name))
+        return 0;
+    return check_spelling(out->profile, name, why);
+}
+
+static enum err check_variables(struct options *out, struct why *why)
 {
     for (char *const *e = environ; *e != NULL; e++) {
         const struct view name = view_of(*e, strcspn(*e, "="));
         const char *value = (*e)[name.size] == '=' ? *e + name.size + 1 : "";
-        bool known, of_service;
 
-        if (!view_starts_with(name, view_of_text(VARIABLE_PREFIX)))
+        if (strncasecmp(*e, VARIABLE_PREFIX, strlen(VARIABLE_PREFIX)) != 0)
             continue;
-        known = is_known(out->profile, name);
-        of_service = is_of_service(name, value);
-        if (known && of_service)
-            add_name(out->unknown_variables, sizeof out->unknown_variables, name, " (set by Kubernetes for a Service)");
-        if (!known && !of_service)
-            add_name(out->unknown_variables, sizeof out->unknown_variables, name, "");
+        if (check_variable(name, value, out, why) != 0)
+            return ERR_INVALID;
     }
+    return 0;
 }
 
 /* Sets the options that the command line has not set; `used` lists their variables. */
@@ -419,8 +438,7 @@ static enum err read_environment(struct words line, struct options *out, struct 
     }
     if (out->profile == PROFILE_RAFTD && out->datadir == NULL)
         out->datadir = value_of(DATADIR_VARIABLE);
-    note_unknown_variables(out);
-    return 0;
+    return check_variables(out, why);
 }
 
 enum err options_from_environment(struct options *out, struct why *why)

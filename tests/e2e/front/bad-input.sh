@@ -130,9 +130,9 @@ truncate -s 12288 "$dir/node.3/kv/data.mdb"
 refuses 1 'truncated' -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/node.3"
 
 # A missing store is rebuilt from the log if that still has all entries.
-RAFTD_PROT=5 start 4 -log-max-entries 100
+RAFTD_COLOUR=5 start 4 -log-max-entries 100
 eventually "member 4 is ready" 5 ready 4
-check "a variable that is no option's is named" grep -q '\[WARN\].*RAFTD_PROT' "$dir/node.4.log"
+check "a variable that is no option's is named" grep -q '\[WARN\].*RAFTD_COLOUR' "$dir/node.4.log"
 answers PUT 4 /db/foo 201 -d bar
 stop 4
 rm "$dir/node.4/kv/data.mdb"

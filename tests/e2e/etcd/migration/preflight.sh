@@ -32,13 +32,13 @@ check "etcd grants a lease" at 1 lease grant 3600
 save 1
 kill -STOP "${pids[1]}" # it keeps its ports and locks, but changes no file
 before=$(files)
-ETCD_SNAPSHOT_COUNT=5 ETCD_UNHEARD_OF=1 RAFTD_BACKUPDIR=a \
+ETCD_SNAPSHOT_COUNT=5 ETCD_UNHEARD_OF=1 RAFTD_COLOUR=a \
     preflight 0 1 --quota-backend-bytes=$((16 << 20)) --max-request-bytes=500000
 equals "etcd's directory is unchanged" "$before" "$(files)"
 kill -CONT "${pids[1]}"
 finds '^ignored: flags without effect: snapshot-count$'
 finds '^ignored: unknown settings: ETCD_UNHEARD_OF$'
-finds '^ignored: variables that are no options of raftd: .*RAFTD_BACKUPDIR'
+finds '^ignored: variables that are no options of raftd: .*RAFTD_COLOUR'
 finds '^different: member/snap/db is no longer updated'
 finds '^note: .*pause of roughly [0-9]+ s'
 finds '^different: the TTL of 1 lease restarts'
