@@ -17,8 +17,8 @@ TRANSLATING = {"advice", "conditions_raise", "reconfig_refuse", "response_send_e
 # These take no advice. The help text of a metric is the same on all members.
 NO_ADVICE = {"static_assert", "metric_counter", "metric_gauge"}
 # A start as etcd does not reach this code, or this code is the translation.
-EXEMPT_PATHS = ("cmd/as_etcd/flag_names.c", "cmd/offline/", "cmd/options/options.c", "cmd/options/options_help.c",
-                "cmd/options/options_table.c", "cmd/subcommand", "ctl/", "dev/")
+EXEMPT_PATHS = ("cmd/as_etcd/flag_names.c", "cmd/offline/", "cmd/options/options.c", "cmd/options/options_guess.c",
+                "cmd/options/options_help.c", "cmd/options/options_table.c", "cmd/subcommand", "ctl/", "dev/")
 # The literals that are allowed in other files, by a part of their text.
 ALLOWED = {
     # The code that uses the literal translates it.
@@ -35,6 +35,10 @@ ALLOWED = {
     "cmd/options/options_complete.c": ["-cluster", "-host", "-join"],
     "server/node.c": ["-peer-port, by default"],
     "server/tasks/timer.c": ["-join"],
+    # A start as etcd trusts its network, and always names its addresses.
+    "auth/users_explain.c": ["-trusted-network"],
+    "cmd/start/check.c": ["-trusted-network"],
+    "net/own_addresses.c": ["set -bind"],
     # Help texts of metrics.
     "api/monitoring/metrics.c": ["the same -users"],
     "api/monitoring/metrics_requests.c": ["at least -slow-request"],

@@ -20,10 +20,15 @@
 
 struct api_options {
     uint64_t max_value_size;
-    unsigned max_txn_ops; /* the maximum number of items in each list of etcd's Txn */
-    /* True if the server serves only this machine. Requests from browsers must then name a local
-     * host, which prevents DNS rebinding (screening.c). */
-    bool local_only;
+    unsigned max_txn_ops;        /* the maximum number of items in each list of etcd's Txn */
+    bool trusts_network;         /* true with -trusted-network */
+    bool refuses_other_machines; /* true if other machines can connect, but need credentials */
+    /* Without authentication or TLS, the Host header may have these public names (screening.c). */
+    struct {
+        const char *host, *bind;
+        const char *listed; /* comma-separated, or NULL */
+    } names;
+    bool local_only;  /* true if the client port listens only on loopback */
     bool forwards;    /* true if a follower forwards HTTP writes without being asked to */
     const char *cors; /* comma-separated origins, as browsers send them, or NULL for none */
     struct etcd_conventions etcd;

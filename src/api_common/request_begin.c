@@ -29,8 +29,17 @@ static bool recall_password(struct api_context *api, const struct new_request *r
 
     if (!users_have_passwords(api->users) || !find_login(request, &parsed, &login))
         return false;
-    return passwords_recall(api->passwords, &login, &correct) &&
-           users_find(api->users, view_of_text(correct.login_token), user);
+    return passwords_recall(api->passwords, &login, &correct) && users_log_in(api->users, correct.login_token, user);
+}
+
+static bool find_client(struct api_context *api, const struct new_request *request, struct user *user)
+{
+    const bool is_known = users_identify(api->users, request->credentials, request->certificate, user);
+
+    user->is_untrusted = api->options.refuses_other_machines && !request->is_local;
+    if (users_turn_away(api->users, user))
+        return false;
+    return is_known || recall_password(api, request, user);
 }
 
 /* Returns whether the user has any permission. This member's own users decide that, also for a user
@@ -38,8 +47,7 @@ static bool recall_password(struct api_context *api, const struct new_request *r
 static bool find_user(struct api_context *api, const struct new_request *request, struct user *user)
 {
     if (is_of_client(request))
-        return users_identify(api->users, request->credentials, request->certificate, user) ||
-               recall_password(api, request, user);
+        return find_client(api, request, user);
     *user = *request->on_behalf_of;
     return users_record_use(api->users, user);
 }
@@ -79,8 +87,9 @@ static bool has_credentials(const struct user *user)
 static enum admission refuse_unauthenticated(const struct api_context *api, enum audience access,
                                              const struct user *user)
 {
-    if (has_credentials(user) && users_auth_enabled(api->users) && access != FOR_ADMIN_OR_SERVER &&
-        !request_may_reject_credentials(api))
+    const bool store_decides = users_auth_enabled(api->users) || users_turn_away(api->users, user);
+
+    if (has_credentials(user) && store_decides && access != FOR_ADMIN_OR_SERVER && !request_may_reject_credentials(api))
         return REFUSED_UNKNOWN_USERS;
     return REFUSED_UNAUTHENTICATED;
 }

@@ -39,6 +39,7 @@ struct new_request {
     struct view credentials;
     const struct certificate *certificate;
     const char *ip; /* the address from which the credentials were sent */
+    bool is_local;  /* true if that is an address of this machine */
     /* A user that has already been identified, or NULL. If it is set, the credentials are ignored.
      * The field is set when a request begins again after an inquiry. It is also set for a request
      * that stems from a client's earlier request: a request that another member has forwarded, an

@@ -53,6 +53,11 @@ void request_notes_deny_unauthenticated(struct request_notes *notes, const struc
     request_notes_deny(notes, view_of_text(user->has_token ? "the token is not valid" : "no credentials"));
 }
 
+void request_notes_deny_untrusted(struct request_notes *notes)
+{
+    request_notes_deny(notes, view_of_text("another machine needs authentication, or a trusted network"));
+}
+
 /* ---- reads ---- */
 
 static bool has_key_with_prefix(struct key_span range, struct view prefix)

@@ -35,6 +35,8 @@ void request_notes_name(struct request_notes *notes, struct view name);
 void request_notes_deny_login(struct request_notes *notes, struct users *users, struct view name);
 /* Notes the denial of a client that has not identified itself, and has not sent a password. */
 void request_notes_deny_unauthenticated(struct request_notes *notes, const struct user *user);
+/* Notes the denial of a client that users_turn_away refuses. */
+void request_notes_deny_untrusted(struct request_notes *notes);
 
 /* Notes a range that the request may read, if it has a key that begins with `audited`. That is the
  * value of -audit-reads, or NULL. */

@@ -8,10 +8,11 @@
  *   exceptions are the console of another member, for some routes (api/page.c), and the origins
  *   that -cors lists (cors.c).
  * - DNS rebinding: a page can point its own host name at this machine after it was loaded, and then
- *   counts as the same site. So a server for this machine alone (api_options.local_only) answers
- *   browsers only if they use a name that no other person can own: localhost, an address, or a name
- *   without a dot. A server for others may have any name, also one that a proxy gives it; the
- *   network decides there which clients reach it. */
+ *   counts as the same site. It has no credentials, and fails a TLS handshake. A server without
+ *   either defence therefore accepts only its own names, and those that no other person can own:
+ *   localhost, an address, or a name without a dot. No header identifies every browser, so programs
+ *   are exempt only on routes that anybody may use. etcd accepts any name, so a server that is
+ *   started as etcd refuses only browsers, and only where it serves this machine alone. */
 #include "api_common/screening.h"
 
 #include <strings.h>
@@ -72,47 +73,66 @@ bool screen_site(struct http_request *r)
     return false;
 }
 
-static bool may_be_rebound(const struct http_request *r)
-{
-    const char *host = http_request_header(r, HEADER_HOST);
-    const bool is_local_only = scratch_of(r)->api->options.local_only || r->is_local_only;
+/* ---- DNS rebinding ---- */
 
-    if (!is_local_only || !client_is_browser(r))
+/* A name may end with the dot of the DNS root. */
+static bool is_same_name(struct view a, struct view b)
+{
+    a = text_trim(a, ". ");
+    b = text_trim(b, ". ");
+    if (a.size == 0 || a.size != b.size)
         return false;
-    return host != NULL && site_is_public_name(host);
+    return strncasecmp((const char *)a.data, (const char *)b.data, a.size) == 0;
 }
 
-/* The advice depends on why only local names are allowed. */
-static void refuse_rebound(struct http_request *r)
-{
-    const char *message =
-        advice("this server listens on loopback only, so browsers must address it as localhost; to accept "
-               "any host name, start it with -bind");
-
-    if (r->is_local_only)
-        message = "this http URL needs no client certificate, so browsers must address it as localhost; use an https "
-                  "URL for other host names";
-    deny(r, (struct denial){403, "strange_host", "the Host header is not a local name", message});
-}
-
-/* etcd's --host-whitelist, which also guards against DNS rebinding. */
-static bool has_allowed_host(const struct http_request *r)
+/* `list` is separated by commas, and may be NULL. */
+static bool lists_host(const char *list, const struct http_request *r)
 {
     const char *header = http_request_header(r, HEADER_HOST);
     struct address given = {};
 
-    if (r->allowed_hosts == NULL)
-        return true;
+    if (list == NULL)
+        return false;
     if (header != NULL)
         (void)address_parse_input(header, HTTP_PORT, &given);
-    for (struct view rest = view_of_text(r->allowed_hosts); rest.size > 0;) {
-        const struct view allowed = text_trim(text_cut(&rest, ','), " ");
+    for (struct view rest = view_of_text(list); rest.size > 0;) {
+        const struct view name = text_trim(text_cut(&rest, ','), " ");
 
-        if (view_equal(allowed, view_of_text("*")))
-            return true;
-        if (allowed.size > 0 && text_equals_in_any_case(allowed, given.host))
+        if (view_equal(name, view_of_text("*")) || is_same_name(name, view_of_text(given.host)))
             return true;
     }
+    return false;
+}
+
+static bool has_foreign_host(const struct http_request *r)
+{
+    const struct api_options *o = &scratch_of(r)->api->options;
+    const char *host = http_request_header(r, HEADER_HOST);
+
+    if (host == NULL || !site_is_public_name(host))
+        return false;
+    return !lists_host(o->names.host, r) && !lists_host(o->names.bind, r) && !lists_host(o->names.listed, r);
+}
+
+static bool is_open_to_pages(const struct http_request *r)
+{
+    const struct api_context *api = scratch_of(r)->api;
+
+    if (r->injection != NULL) /* the member that forwarded it has checked its name */
+        return false;
+    if (api->options.etcd.names_etcd_flags)
+        return client_is_browser(r) && (api->options.local_only || r->is_local_only);
+    return !r->http->speaks_tls && !users_need_credentials(api->users);
+}
+
+bool screen_host(struct http_request *r)
+{
+    const char *message = advice("the Host header has a name that is not this server's, as in a DNS rebinding attack: "
+                                 "use its own name, its address or localhost, or list the name in -allowed-hosts");
+
+    if (!is_open_to_pages(r) || !has_foreign_host(r))
+        return true;
+    deny(r, (struct denial){403, "strange_host", "the Host header is not a name of this server", message});
     return false;
 }
 
@@ -164,11 +184,11 @@ bool screen_head(struct http_request *r)
         response_send_error(r, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
     else if (is_partial_upload(r))
         response_send_invalid(r, "Content-Range: partial uploads are not supported, send the whole value");
-    else if (may_be_rebound(r))
-        refuse_rebound(r);
+    else if (client_is_browser(r) && !screen_host(r))
+        return false;
     else if (r->lacks_tls)
         refuse_without_tls(r);
-    else if (!has_allowed_host(r))
+    else if (r->allowed_hosts != NULL && !lists_host(r->allowed_hosts, r))
         deny(r, (struct denial){421, "strange_host", "the Host header is not in --host-whitelist",
                                 "the Host header is not in --host-whitelist: use a listed host, or https"});
     else

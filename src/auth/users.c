@@ -391,7 +391,14 @@ static struct user user_of_certificate(const struct certificate *certificate)
 
 static bool may_without_users(struct users *users, const struct user *u)
 {
-    return !users->takes_certificates || u->is_certified || users->trusts_plain_clients;
+    if (!users->takes_certificates)
+        return !u->is_untrusted;
+    return u->is_certified || users->trusts_plain_clients;
+}
+
+bool users_turn_away(struct users *users, const struct user *u)
+{
+    return u->is_untrusted && !users_need_credentials(users);
 }
 
 /* Takes the lock only if authentication is enabled. It may be disabled during the wait for the
@@ -440,6 +447,15 @@ bool users_find(struct users *users, struct view credentials, struct user *out)
 {
     *out = user_of_credentials(users, credentials);
     return users_record_use(users, out);
+}
+
+bool users_log_in(struct users *users, const char *login_token, struct user *u)
+{
+    const bool is_untrusted = u->is_untrusted;
+
+    *u = user_of_credentials(users, view_of_text(login_token));
+    u->is_untrusted = is_untrusted;
+    return users_record_use(users, u);
 }
 
 /* A token is kept even while none counts: authentication may be enabled before the request is

@@ -41,6 +41,7 @@ struct user {
      * must not leave this member. */
     bool may_have_password;
     bool is_certified; /* true if the client is identified by a valid certificate, not by a token */
+    bool is_untrusted; /* true for another machine's client, unless the network is trusted */
     /* The reason why the client's certificate was rejected. It is NULL if no certificate was
      * rejected, or if a token takes precedence over the certificate. */
     const char *certificate_error;
@@ -109,6 +110,11 @@ bool users_find(struct users *users, struct view credentials, struct user *out);
  * they are wrong. Always sets *out. Returns false if the client has no permissions at all. */
 bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,
                     struct user *out);
+/* Replaces the client's credentials by the login token of its verified password. Returns false if
+ * the client has no permissions at all. */
+bool users_log_in(struct users *users, const char *login_token, struct user *u);
+/* Returns whether the client is refused because it is untrusted, and no credentials count. */
+bool users_turn_away(struct users *users, const struct user *u);
 /* Records that a request of the user begins: sets u->name to the name of the user that owns the
  * token on this member, and updates the time of last use. Returns false if the user has no
  * permissions at all. */
@@ -168,6 +174,8 @@ void users_list_ranges(struct users *users, const struct user *u, enum permissio
  * takes no lock while no name has rate limits. */
 struct rate_limits users_rate_limits(struct users *users, const struct user *u);
 
+/* The explanation for a client that users_turn_away refuses. */
+extern const char users_untrusted_message[];
 /* Explains the rejection of a client that has no permissions at all. If a missing or unacceptable
  * certificate is the cause, it returns true and sets *why to the cause and the remedy, in at most
  * 230 bytes of ASCII without quotes. Otherwise it returns false, and the client needs a token. */

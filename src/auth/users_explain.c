@@ -7,6 +7,10 @@
 #include "wire/key.h"
 #include "wire/txn.h"
 
+const char users_untrusted_message[] =
+    "authentication is disabled, so this member serves only its own machine: give the members users (see "
+    "raftd-security(7)), or, if every machine that reaches them is trusted, start them with -trusted-network";
+
 static void append_key(struct bytes *out, const char *before, struct view key)
 {
     bytes_printf(out, "%s \"", before);

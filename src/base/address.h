@@ -14,7 +14,14 @@
 #define CLIENT_PORT      4001
 #define PEER_PORT_OFFSET 10000 /* the default peer port is the client port plus this offset */
 
-#define ADDRESS_IP_MAX 46 /* bytes of a numeric IP address, with the NUL */
+#define ADDRESS_IP_MAX        46 /* bytes of a numeric IP address, with the NUL */
+#define ADDRESS_SCOPED_IP_MAX 64 /* the same with an interface, as in fe80::1%eth0 */
+
+/* Numeric addresses to listen on. */
+struct listen_hosts {
+    unsigned count;
+    char each[LISTEN_HOSTS_MAX][ADDRESS_SCOPED_IP_MAX];
+};
 
 /* The address of a member: a host (DNS name, IPv4, or IPv6 in brackets) and a port. */
 struct address {

@@ -29,6 +29,9 @@ constexpr unsigned OPTIONS_JOIN_MAX = 16 * (ADDRESS_MAX + 16);
 /* Maximum number of client and metrics URLs of a server that is started as etcd. More are a usage
  * error. */
 constexpr unsigned OPTIONS_ENDPOINTS_MAX = 16;
+/* Maximum number of addresses on which one port listens with -trusted-network, including loopback.
+ * With more, the server asks for -bind. Two ports for clients must fit in as many endpoints. */
+constexpr unsigned LISTEN_HOSTS_MAX = OPTIONS_ENDPOINTS_MAX / 2;
 /* Maximum number of prefixes in -max-prefix-size, and maximum size of each, in bytes. The leader
  * compares each written key with all of them. More is a usage error. */
 constexpr unsigned QUOTAS_MAX = 32;

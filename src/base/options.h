@@ -99,7 +99,7 @@ struct options {
     const char *metrics;            /* ADDR:PORT; NULL: none */
     struct address metrics_address; /* `metrics`, parsed. Host "": every address; port 0: none */
     const char *host;
-    const char *bind;        /* NULL: loopback if `host` is a loopback name, else every address */
+    const char *bind;        /* NULL: see `listen` */
     const char *client_bind; /* the client port's address; "": every address; NULL: as `bind` */
     const char *join;        /* HOST:PORT[,...]; NULL: do not join */
     uint64_t join_timeout_ms;
@@ -130,6 +130,8 @@ struct options {
     const char *tls_client_ca; /* a path; NULL: no client certificates */
     const char *cors;          /* ORIGIN[,...], normalized; NULL: none */
     struct peer_tls_options peer_tls;
+    bool trusts_network;
+    const char *allowed_hosts; /* NAME[,...], normalized; NULL: none */
     bool ignore_backup_auth, forward;
     uint64_t threads, idle_timeout_ms;
     uint64_t slow_request_ms; /* 0: slow requests are not logged */
@@ -180,8 +182,12 @@ struct options {
     struct tls_policy tls_policy;
     /* The following fields are derived from the other options. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
-    const char *listen;                          /* `bind`, or its default */
-    const char *forming;                         /* the -cluster list; NULL in other profiles */
+    /* `bind` or, by default, loopback if `host` is a loopback name, and otherwise every address.
+     * With -trusted-network, the start replaces every address by `own_addresses`, of which this is
+     * then the first. */
+    const char *listen;
+    struct listen_hosts own_addresses;
+    const char *forming; /* the -cluster list; NULL in other profiles */
     /* The time for which a newly created cluster of one member waits at startup before it serves
      * clients. The wait gives an older cluster time to connect, if that cluster still has a member
      * at this address (server/state/split_brain.h). */
@@ -191,12 +197,38 @@ struct options {
     const char *log_outputs; /* etcd's --log-outputs; NULL: stderr */
     /* Buffers for the strings above. */
     char targets[OPTIONS_JOIN_MAX], list[OPTIONS_JOIN_MAX], own_host[256], own_client_bind[256], own_datadir[48];
-    char origins[OPTIONS_JOIN_MAX];
+    char origins[OPTIONS_JOIN_MAX], host_names[OPTIONS_JOIN_MAX];
 };
 
 static inline const char *options_client_bind(const struct options *o)
 {
     return o->client_bind != NULL ? o->client_bind : o->listen;
+}
+
+/* Returns the addresses of a port, for n from 0, and then NULL. `first` is `listen`, or the result
+ * of options_client_bind. */
+static inline const char *options_listen_host(const struct options *o, const char *first, unsigned n)
+{
+    if (n == 0)
+        return first;
+    return first == o->listen && n < o->own_addresses.count ? o->own_addresses.each[n] : NULL;
+}
+
+/* Returns whether other machines need credentials, even while authentication is disabled. As in
+ * etcd, a server that is started as etcd trusts every network on which it listens. */
+static inline bool options_distrust_network(const struct options *o)
+{
+    return !o->trusts_network && !o->etcd.names_etcd_flags;
+}
+
+/* Returns whether, in addition, other machines can connect to a port for clients. */
+static inline bool options_refuse_other_machines(const struct options *o)
+{
+    if (!options_distrust_network(o))
+        return false;
+    if (o->admin_port != 0 && !address_is_loopback(o->listen))
+        return true;
+    return !address_is_loopback(options_client_bind(o));
 }
 
 static inline bool options_advertise_https(const struct options *o)

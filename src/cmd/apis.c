@@ -6,6 +6,16 @@
 #include "base/check.h"
 #include "etcd/etcd.h"
 
+static enum err listen_on_all(struct apis *a, const struct options *o, const char *bind,
+                              const struct listener *listener, struct why *why)
+{
+    enum err err = 0;
+
+    for (unsigned n = 0; err == 0 && options_listen_host(o, bind, n) != NULL; n++)
+        err = http_listen(a->http, options_listen_host(o, bind, n), listener, why);
+    return err;
+}
+
 static enum err listen_for_clients(struct apis *a, const struct options *o, const char *bind, struct listener listener,
                                    struct why *why)
 {
@@ -19,7 +29,7 @@ static enum err listen_for_clients(struct apis *a, const struct options *o, cons
     } else {
         listener.http1[0] = http_api;
     }
-    return http_listen(a->http, bind, &listener, why);
+    return listen_on_all(a, o, bind, &listener, why);
 }
 
 static enum err listen_for_administrators(struct apis *a, const struct options *o, struct why *why)
@@ -28,7 +38,7 @@ static enum err listen_for_administrators(struct apis *a, const struct options *
 
     a->admin_port = api_admin_port(a->context);
     listener.http1[0] = (struct http_binding){&api_protocol, &a->admin_port};
-    return http_listen(a->http, o->listen, &listener, why);
+    return listen_on_all(a, o, o->listen, &listener, why);
 }
 
 static enum err listen_for_monitors(struct apis *a, const char *bind, struct listener listener, struct why *why)

@@ -20,6 +20,7 @@
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 #include "net/dev_channel.h"
+#include "net/own_addresses.h"
 #include "server/node.h"
 #include "store/lmdb/guard.h"
 #include "store/lmdb/library.h"
@@ -111,6 +112,18 @@ static int end_with(int status, const char *why)
     return status;
 }
 
+/* A trusted network is one network, so the machine's others stay closed. */
+static enum err narrow_listening(struct options *o, struct why *why)
+{
+    if (!o->trusts_network || o->bind != NULL || address_is_loopback(o->host))
+        return 0;
+    const enum err err = own_addresses_find(o->host, &o->own_addresses, why);
+
+    if (err == 0)
+        o->listen = o->own_addresses.each[0];
+    return err;
+}
+
 /* `etcd` is NULL unless the program is started as etcd. Returns the exit status. */
 static int run(struct options *o, struct as_etcd *etcd)
 {
@@ -121,6 +134,8 @@ static int run(struct options *o, struct as_etcd *etcd)
 
     if (start_check_outside_datadir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);
+    if (narrow_listening(o, &why) != 0)
+        return end_with(EXIT_FAILURE, why.text);
     prepare_process();
     if (o->log_outputs != NULL && !o->check)
         logger_set_outputs(o->log_outputs);

@@ -151,13 +151,6 @@ static void report_takeover(struct run *r)
         log_warn("etcd's remaining members cannot join through this member: error=\"%s\"", why.text);
 }
 
-static bool is_local_only(const struct options *o)
-{
-    if (o->endpoint_count > 0)
-        return address_is_loopback(o->client_bind);
-    return o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host);
-}
-
 static const char *peer_url_of(struct run *r)
 {
     if (r->options->peer_url != NULL || r->options->peer_tls.cert == NULL)
@@ -177,7 +170,10 @@ static enum err serve_clients(struct run *r, struct why *why)
         .users = r->files.users,
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
-        .api.local_only = is_local_only(o),
+        .api.trusts_network = o->trusts_network,
+        .api.refuses_other_machines = options_refuse_other_machines(o),
+        .api.names = {.host = o->host, .bind = options_client_bind(o), .listed = o->allowed_hosts},
+        .api.local_only = address_is_loopback(options_client_bind(o)),
         .api.forwards = o->forward,
         .api.cors = o->cors,
         .api.etcd = o->etcd,

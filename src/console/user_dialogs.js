@@ -179,7 +179,8 @@ function disableAuthentication() {
     location.reload();
   }
 
-  present(dialog, el('p', '', 'Any client that can connect may then read and change everything. The users are kept.'));
+  present(dialog, el('p', '', 'Any client on a member\'s machine or a trusted network may then read and change ' +
+    'everything, and other clients are refused. The users are kept.'));
 }
 
 /** @param {boolean} isOn As they are to be. */

@@ -61,6 +61,11 @@ const char *http2_ip(const struct http2_stream *s)
     return s->connection->client->peer.ip;
 }
 
+bool http2_is_local(const struct http2_stream *s)
+{
+    return s->connection->client->peer.is_local;
+}
+
 const struct certificate *http2_certificate(const struct http2_stream *s)
 {
     return s->connection->client->certificate;

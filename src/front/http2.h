@@ -53,6 +53,7 @@ struct http2_protocol {
  * event loop iteration in which the stream is closed. */
 const char *http2_address(const struct http2_stream *s);
 const char *http2_ip(const struct http2_stream *s);
+bool http2_is_local(const struct http2_stream *s); /* true if the client is on this machine */
 /* Estimates when a slow client will have emptied its receive buffer. All streams of a connection
  * share the value. */
 uint64_t http2_reading_until_ms(const struct http2_stream *s);

@@ -33,6 +33,11 @@ const char *http_request_ip(const struct http_request *r)
     return r->client->peer.ip;
 }
 
+bool http_request_is_local(const struct http_request *r)
+{
+    return r->client->peer.is_local;
+}
+
 const struct certificate *http_request_certificate(const struct http_request *r)
 {
     return r->client->certificate;

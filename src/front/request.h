@@ -196,6 +196,7 @@ bool http_request_reads(const struct http_request *r); /* true for GET and HEAD 
  * request. */
 const char *http_request_address(const struct http_request *r);
 const char *http_request_ip(const struct http_request *r);
+bool http_request_is_local(const struct http_request *r); /* true for a client on this machine */
 /* Returns the client's certificate, even an invalid one, or NULL if the client presented none. The
  * result lives as long as the request. */
 const struct certificate *http_request_certificate(const struct http_request *r);

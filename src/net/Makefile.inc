@@ -21,6 +21,8 @@ libnet_a_SOURCES = \
 	src/net/link.h \
 	src/net/link_handshake.c \
 	src/net/link_private.h \
+	src/net/own_addresses.c \
+	src/net/own_addresses.h \
 	src/net/peer_tls.c \
 	src/net/peer_tls.h \
 	src/net/resolver.c \

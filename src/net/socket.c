@@ -141,8 +141,7 @@ static enum err listen_failed(int error, const char *host, uint16_t port, struct
     return why_set(why, ERR_NO_RESOURCES, "cannot listen on %s: %s", text, err_text(err_from_errno(error)));
 }
 
-/* The port of `a` is 0. */
-static bool is_of_this_machine(const union ip_address *a)
+bool socket_can_bind(const union ip_address *a)
 {
     const int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const bool is_own = fd >= 0 && bind(fd, &a->any, size_of(a)) == 0;
@@ -167,7 +166,7 @@ static bool means_all_addresses(const char *listen_host)
 static enum socket_reach reach_of_wildcard(const struct ip_addresses *targets)
 {
     for (unsigned i = 0; i < targets->count; i++)
-        if (is_of_this_machine(&targets->all[i]))
+        if (socket_can_bind(&targets->all[i]))
             return SOCKET_REACHES;
     return SOCKET_MAY_REACH;
 }
@@ -476,18 +475,36 @@ size_t socket_queued_bytes(int fd)
     return ioctl(fd, SIOCOUTQ, &bytes) == 0 ? (size_t)bytes : 0;
 }
 
+static void describe(const union ip_address *a, struct socket_peer *out)
+{
+    *out = (struct socket_peer){.ip = "?", .address = "?"};
+    if (a->any.sa_family == AF_INET)
+        describe_ipv4(&a->v4.sin_addr, ntohs(a->v4.sin_port), out);
+    else if (a->any.sa_family == AF_INET6)
+        describe_ipv6(&a->v6.sin6_addr, ntohs(a->v6.sin6_port), out);
+}
+
+/* The kernel makes a connection to an address of its own from that same address. */
+static bool has_local_ip(int fd, const char *ip)
+{
+    union ip_address own = {};
+    socklen_t size = sizeof own;
+    struct socket_peer described;
+
+    if (getsockname(fd, &own.any, &size) != 0)
+        return false;
+    describe(&own, &described);
+    return strcmp(described.ip, ip) == 0;
+}
+
 void socket_find_peer(int fd, struct socket_peer *out)
 {
-    union ip_address peer = {.v6.sin6_family = AF_UNSPEC};
+    union ip_address peer = {};
     socklen_t size = sizeof peer;
 
-    *out = (struct socket_peer){.ip = "?", .address = "?"};
-    if (getpeername(fd, &peer.any, &size) != 0)
-        return;
-    if (peer.any.sa_family == AF_INET)
-        describe_ipv4(&peer.v4.sin_addr, ntohs(peer.v4.sin_port), out);
-    else if (peer.any.sa_family == AF_INET6)
-        describe_ipv6(&peer.v6.sin6_addr, ntohs(peer.v6.sin6_port), out);
+    (void)getpeername(fd, &peer.any, &size); /* a failure leaves the family unspecified */
+    describe(&peer, out);
+    out->is_local = address_is_loopback(out->ip) || has_local_ip(fd, out->ip);
 }
 
 void socket_drain(int fd, int wake)

@@ -39,6 +39,9 @@ void socket_set_client_options(int listener);
 /* Refuses further connections, but lets accept(2) return those that have begun. Before Linux 5.7
  * it has no effect without CAP_NET_RAW. Any thread may call it. */
 void socket_refuse_new_connections(int listener);
+union ip_address;
+/* Returns whether the address, whose port must be 0, belongs to this machine. */
+bool socket_can_bind(const union ip_address *a);
 enum socket_reach {
     SOCKET_REACHES_NOT,
     /* The name cannot be resolved, or the listener has all addresses and may be behind NAT. */
@@ -85,6 +88,7 @@ struct socket_peer {
     char ip[ADDRESS_IP_MAX];
     /* The address in the form IP:PORT. */
     char address[ADDRESS_IP_MAX + sizeof "[]:65535"];
+    bool is_local; /* true if the other end is known to be on this machine */
 };
 void socket_find_peer(int fd, struct socket_peer *out);
 /* TCP's measurements of a connection. An unknown value is 0. */

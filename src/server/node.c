@@ -208,7 +208,8 @@ static enum err open_descriptors(struct node *n, const struct secret *secret, st
 
     if (err != 0)
         return why_set(why, err, NO_DESCRIPTORS);
-    err = listen_for_peers(n, o->listen, (uint16_t)o->peer_port, why);
+    for (unsigned i = 0; err == 0 && options_listen_host(o, o->listen, i) != NULL; i++)
+        err = listen_for_peers(n, options_listen_host(o, o->listen, i), (uint16_t)o->peer_port, why);
     for (unsigned i = 0; i < o->peer_listener_count && err == 0; i++)
         err = listen_for_peers(n, o->peer_listeners[i].host, o->peer_listeners[i].port, why);
     if (err != 0)

@@ -85,6 +85,7 @@ END_TEST
 
 START_TEST(options_come_in_four_forms)
 {
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_int_eq(PARSE("-port", "1", "--host", "a", "-name=b", "--join=c:2", "dir"), 0);
     ck_assert_uint_eq(o.port, 1);
     ck_assert_str_eq(o.host, "a");
@@ -97,6 +98,7 @@ START_TEST(options_come_in_four_forms)
     ck_assert_str_eq(o.host, "b");
     ck_assert_int_eq(PARSE("-port", "1", "-port", "2", "dir"), 0); /* the last one counts */
     ck_assert_uint_eq(o.port, 2);
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
@@ -258,6 +260,7 @@ START_TEST(texts_are_validated)
 {
     char name[100];
 
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_wrong("-name must be", "-name", "a b", "dir");
     memset(name, 'n', sizeof name - 1);
     name[63] = '\0';
@@ -276,6 +279,7 @@ START_TEST(texts_are_validated)
     ck_assert_str_eq(o.bind, ""); /* every address */
     ck_assert_int_eq(PARSE("-bind", "localhost", "dir"), 0);
     ck_assert_str_eq(o.bind, "127.0.0.1"); /* known without /etc/hosts */
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
@@ -283,6 +287,7 @@ START_TEST(each_target_of_join_is_an_address)
 {
     char many[OPTIONS_JOIN_MAX + 10] = "";
 
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_int_eq(PARSE("-host", "b", "-join", "a:1,[::1]:2,10.0.0.1:3", "dir"), 0);
     ck_assert_wrong("-join must be HOST:PORT", "-join", "a:1,,b:2", "dir");
     ck_assert_wrong("-join must be HOST:PORT", "-join", ",", "dir");
@@ -292,11 +297,13 @@ START_TEST(each_target_of_join_is_an_address)
     memset(many, 'a', 300);
     strcpy(many + 300, ":1"); /* one name that is too long */
     ck_assert_wrong("-join must be HOST:PORT", "-join", many, "dir");
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
 START_TEST(a_target_without_a_port_has_the_default_one)
 {
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_int_eq(PARSE("-p", "4002", "-join", "localhost", "dir"), 0);
     ck_assert_str_eq(o.join, "localhost:4001");
     ck_assert_int_eq(PARSE("-host", "b", "-join", "http://a/,[::1],c:", "dir"), 0);
@@ -309,11 +316,13 @@ START_TEST(a_target_without_a_port_has_the_default_one)
     ck_assert_uint_eq(o.peer_port, 9021);
     ck_assert_int_eq(PARSE("-raft", ":1081", "-api", ":1091", "-join", "localhost"), 0);
     ck_assert_str_eq(o.join, "localhost:8080");
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
 START_TEST(a_list_may_have_blanks_and_a_last_comma)
 {
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_int_eq(PARSE("-host", "b", "-join", " a:1, b:2 ,c:3\n d:4,\r\n", "dir"), 0);
     ck_assert_str_eq(o.join, "a:1,b:2,c:3,d:4");
     ck_assert_int_eq(PARSE("-cluster", "LOCALHOST, Localhost:2,", "dir"), 0);
@@ -322,6 +331,7 @@ START_TEST(a_list_may_have_blanks_and_a_last_comma)
     ck_assert_int_eq(PARSE("--cluster", "http://127.0.0.1:1, http://127.0.0.1:2,", "--port", "3"), 0);
     ck_assert_str_eq(o.join, "127.0.0.1:2");
     ck_assert_wrong("-join requires a value", "-join", " ", "dir");
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
@@ -342,6 +352,7 @@ END_TEST
 /* "0.0.0.0 and localhost are never advertised to members elsewhere". */
 START_TEST(a_host_is_one_that_others_can_reach)
 {
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_wrong("-bind", "-host", "0.0.0.0", "dir");
     ck_assert_wrong("-bind", "-host", "::", "dir");
     ck_assert_wrong("set -host", "-join", "localhost:1,a:1", "dir");
@@ -349,12 +360,14 @@ START_TEST(a_host_is_one_that_others_can_reach)
     ck_assert_int_eq(PARSE("-host", "::1", "-join", "localhost:1,127.0.0.1:2", "dir"), 0);
     /* it may be a tunnel */
     ck_assert_int_eq(PARSE("-host", "a", "-join", "localhost:1", "dir"), 0);
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
 /* The same at the start of the other profiles, in the words of their options. */
 START_TEST(a_host_of_another_profile_is_one_that_others_can_reach)
 {
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_wrong("set the URL of this member in --cluster", "--cluster", "http://127.0.0.1:1,http://a:2", "--port",
                     "3");
     ck_assert_wrong("0.0.0.0", "--cluster", "http://0.0.0.0:1", "--port", "3");
@@ -363,6 +376,7 @@ START_TEST(a_host_of_another_profile_is_one_that_others_can_reach)
     ck_assert_wrong("set -raft", "-api", "127.0.0.1:1", "-join", "10.0.0.1:2");
     ck_assert_int_eq(PARSE("-api", "10.0.0.2:1", "-raft", ":2", "-join", "10.0.0.1:2"), 0);
     ck_assert_int_eq(PARSE("-api", ":1", "-raft", "[2001:db8::1]:2", "-join", "a:2"), 0);
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
@@ -625,6 +639,38 @@ START_TEST(a_variable_that_resembles_an_option_is_refused)
 }
 END_TEST
 
+START_TEST(a_peer_port_beyond_loopback_needs_authentication_or_trust)
+{
+    static const char advice[] = "-secret or -peer-cert";
+
+    ck_assert_wrong(advice, "-host", "10.0.0.1", "dir");
+    ck_assert_wrong(advice, "-host", "a", "-tls-cert", "f", "dir");
+    ck_assert_wrong(advice, "-bind", "*", "dir");
+    ck_assert_wrong(advice, "-bind", "0.0.0.0", "dir");
+    ck_assert_wrong(advice, "-raft", "10.0.0.1:1", "-api", ":2");
+    ck_assert_wrong(advice, "-cluster", "http://a:1", "-port", "2");
+    ck_assert_wrong(advice, "-host", "a", "-trusted-network=false", "dir");
+    ck_assert_wrong("-users needs -secret", "-host", "a", "-trusted-network", "-users", "f", "dir");
+    ck_assert_int_eq(PARSE("-host", "a", "-bind", "127.0.0.1", "dir"), 0);
+    ck_assert_int_eq(PARSE("-host", "a", "-secret", "f", "dir"), 0);
+    ck_assert_int_eq(PARSE("-host", "a", "-peer-cert", "f", "-peer-ca", "f", "dir"), 0);
+    ck_assert_int_eq(PARSE("-host", "a", "-trusted-network", "dir"), 0);
+    ck_assert_int_eq(PARSE("-raft", ":1", "-api", ":2"), 0);
+}
+END_TEST
+
+START_TEST(allowed_hosts_are_names_or_urls)
+{
+    ck_assert_int_eq(PARSE("-allowed-hosts", " a.example, https://b.example:8443/ c.example:80,\r\n", "dir"), 0);
+    ck_assert_str_eq(o.allowed_hosts, "a.example,b.example,c.example");
+    ck_assert_int_eq(PARSE("-allowed-hosts=*", "dir"), 0);
+    ck_assert_str_eq(o.allowed_hosts, "*");
+    ck_assert_wrong("complete names", "-allowed-hosts=*.example", "dir");
+    ck_assert_wrong("complete names", "-allowed-hosts=,", "dir");
+    ck_assert_wrong("given twice", "-allowed-hosts=a.example", "-allowed-hosts=b.example", "dir");
+}
+END_TEST
+
 /* ---- other profiles ---- */
 
 START_TEST(raftexamples_command_line_is_recognised)
@@ -667,6 +713,7 @@ END_TEST
 
 START_TEST(shaj13s_too)
 {
+    setenv("RAFTD_TRUSTED_NETWORK", "1", 1);
     ck_assert_int_eq(PARSE("-raft", ":1081", "-api", "127.0.0.1:1091", "-state_dir", "d", "-join", "127.0.0.1:1080"),
                      0);
     ck_assert_int_eq(o.profile, PROFILE_SHAJ13);
@@ -683,6 +730,7 @@ START_TEST(shaj13s_too)
     ck_assert_str_eq(o.host, "localhost");
     ck_assert_uint_eq(o.peer_port, 8080);
     ck_assert_wrong("-api must be", "-api", "x", "-raft", ":1");
+    unsetenv("RAFTD_TRUSTED_NETWORK");
 }
 END_TEST
 
@@ -814,4 +862,5 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           an_empty_variable_is_not_set, the_variables_of_a_service_are_no_options,
           the_directory_may_come_from_the_environment, errors_name_the_variables,
           unknown_variables_of_the_environment_are_reported, a_variable_that_resembles_an_option_is_refused,
+          a_peer_port_beyond_loopback_needs_authentication_or_trust, allowed_hosts_are_names_or_urls,
           started_as_etcd_advice_names_flags_and_variables)

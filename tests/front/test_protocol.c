@@ -500,36 +500,64 @@ START_TEST(no_page_of_another_site_may_write)
 END_TEST
 
 /* DNS rebinding: the page's name leads here, so for the browser it is of the same site. */
-static int request_as_host(struct world *w, const char *host, const char *headers)
+static int request_as_host(struct world *w, const char *line, const char *host, const char *headers)
 {
     struct client *c = connect_client(w);
     int status;
 
-    send_format(c, "GET /livez HTTP/1.1\r\nHost: %s\r\n%s\r\n", host, headers);
+    send_format(c, "%s HTTP/1.1\r\nHost: %s\r\n%s\r\n", line, host, headers);
     status = receive(c, false)->status;
     close_client(c);
     return status;
 }
 
-START_TEST(a_local_server_refuses_browsers_that_use_a_public_name)
-{
-    static const char browser[] = "Accept-Language: en\r\n";
-    static const char *const ours[] = {"localhost:4001", "LOCALHOST", "127.0.0.1:4001", "[::1]:4001",
-                                       "db:4001",        "localhost", "db.localhost:1", "10.0.0.1"};
-    static const char *const theirs[] = {
-        "evil.example:4001",           "evil.example", "127.0.0.1.evil.example", "a.b", "notlocalhost.example",
-        "localhost.evil.example:4001", "1.2.3.4.5"};
-    struct world *w = start_world(4, &patient);
+static const char from_browser[] = "Accept-Language: en\r\n";
 
-    for (int is_private = 0; is_private < 2; is_private++) {
-        w->apis->context->options.local_only = is_private != 0;
-        for (size_t i = 0; i < countof(ours); i++)
-            ck_assert_int_eq(request_as_host(w, ours[i], browser), 200);
-        for (size_t i = 0; i < countof(theirs); i++) {
-            ck_assert_msg(request_as_host(w, theirs[i], browser) == (is_private ? 403 : 200), "%s", theirs[i]);
-            ck_assert_int_eq(request_as_host(w, theirs[i], ""), 200); /* not from a browser */
-        }
+START_TEST(an_open_server_refuses_a_foreign_name)
+{
+    static const char *const ours[] = {"localhost:4001",   "LOCALHOST",      "127.0.0.1:4001", "[::1]:4001",
+                                       "db:4001",          "db.localhost:1", "10.0.0.1",       "kv1.example.org:1",
+                                       "KV1.example.org.", "proxy.example",  "other.example"};
+    static const char *const theirs[] = {"evil.example:4001",
+                                         "evil.example",
+                                         "127.0.0.1.evil.example",
+                                         "a.b",
+                                         "notlocalhost.example",
+                                         "localhost.evil.example:4001",
+                                         "1.2.3.4.5",
+                                         "kv1.example.org.evil",
+                                         "a.proxy.example",
+                                         "a$b.example"};
+    struct world *w = start_world(4, &patient);
+    struct api_options *o = &w->apis->context->options;
+
+    o->names.host = "kv1.example.org";
+    o->names.bind = "";
+    o->names.listed = "proxy.example,other.example";
+    for (size_t i = 0; i < countof(ours); i++)
+        ck_assert_msg(request_as_host(w, "GET /cluster", ours[i], from_browser) == 200, "%s", ours[i]);
+    for (size_t i = 0; i < countof(theirs); i++) {
+        ck_assert_msg(request_as_host(w, "GET /livez", theirs[i], from_browser) == 403, "%s", theirs[i]);
+        ck_assert_int_eq(request_as_host(w, "GET /db/k", theirs[i], ""), 403);
+        ck_assert_int_eq(request_as_host(w, "POST /v3/kv/range", theirs[i], ""), 403);
+        ck_assert_int_eq(request_as_host(w, "GET /livez", theirs[i], ""), 200);
     }
+    o->names.listed = "*";
+    ck_assert_int_eq(request_as_host(w, "GET /cluster", "evil.example", from_browser), 200);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(as_etcd_only_a_local_server_refuses_a_foreign_name_and_only_of_browsers)
+{
+    struct world *w = start_world(4, &patient);
+    struct api_options *o = &w->apis->context->options;
+
+    o->etcd.names_etcd_flags = true;
+    ck_assert_int_eq(request_as_host(w, "GET /cluster", "evil.example", from_browser), 200);
+    o->local_only = true;
+    ck_assert_int_eq(request_as_host(w, "GET /cluster", "evil.example", from_browser), 403);
+    ck_assert_int_eq(request_as_host(w, "GET /cluster", "evil.example", ""), 200);
     end_world(w);
 }
 END_TEST
@@ -752,9 +780,10 @@ TEST_MAIN("http_protocol", ambiguous_framing_is_refused, malformed_chunks_are_re
           connections_stay_or_end_as_asked, the_target_may_be_a_whole_uri, a_number_may_begin_with_any_number_of_zeros,
           there_are_no_files, options_can_be_asked_of_the_server, head_responses_have_no_body,
           no_page_of_another_site_may_read_responses, no_page_of_another_site_may_write,
-          a_local_server_refuses_browsers_that_use_a_public_name, only_the_leader_answers_200_to_leader,
-          a_port_that_is_taken_is_named, a_retiring_server_answers_until_connections_stop,
-          a_closing_server_serves_the_connections_that_it_has,
+          an_open_server_refuses_a_foreign_name,
+          as_etcd_only_a_local_server_refuses_a_foreign_name_and_only_of_browsers,
+          only_the_leader_answers_200_to_leader, a_port_that_is_taken_is_named,
+          a_retiring_server_answers_until_connections_stop, a_closing_server_serves_the_connections_that_it_has,
           silent_clients_and_long_polls_do_not_hold_up_a_closing_server,
           a_retiring_server_announces_goaway_and_takes_no_new_http2_connection,
           a_drain_waits_for_requests_in_flight_and_refuses_new_ones, a_stop_does_not_wait_for_idle_clients)

@@ -5,8 +5,8 @@
  *   "store_used","store_file","store_max","log_file"
  *   (bytes),"history" (null, or {"floor","floor_time","bytes"}),
  *   "uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
- *   would round a number),"map_index","map_trusted","backups","archive","progress","conditions",
- *   "ready","reason"}; "reason" only if it is not ready. A condition is
+ *   would round a number),"map_index","map_trusted","backups","archive","progress","network",
+ *   "conditions","ready","reason"}; "reason" only if it is not ready. A condition is
  *   {"code","severity","stops_writes","message"}.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
 #include <inttypes.h>
@@ -102,6 +102,16 @@ static json_t *conditions_of(struct exchange *x)
     return list;
 }
 
+/* How the member treats clients of other machines, unless credentials decide that. */
+static json_t *network_of(const struct api_context *api)
+{
+    if (api->options.trusts_network)
+        return json_string("trusted");
+    if (api->options.refuses_other_machines && !users_need_credentials(api->users))
+        return json_string("refused");
+    return json_null();
+}
+
 void api_info_status(struct exchange *x)
 {
     struct service_status s;
@@ -144,6 +154,7 @@ void api_info_status(struct exchange *x)
     json_object_set_new(object, "progress",
                         json_pack("{s:I, s:I}", "backup_bytes", (json_int_t)s.backup_bytes, "restore_percent",
                                   (json_int_t)s.restore_percent));
+    json_object_set_new(object, "network", network_of(x->api));
     json_object_set_new(object, "conditions", conditions_of(x));
     json_add_flag(object, "ready", ready);
     if (!ready)

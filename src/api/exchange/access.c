@@ -31,6 +31,8 @@ static bool certificate_would_do(const struct exchange *x)
 
 static const char *cause_of_challenge(const struct exchange *x)
 {
+    if (users_turn_away(x->api->users, &x->user))
+        return "untrusted_network";
     if (x->user.certificate_error != NULL || x->user.is_certified)
         return "bad_certificate";
     if (users_have_only_certificates(x->api->users))
@@ -82,8 +84,18 @@ static void note_unauthenticated(struct exchange *x)
         request_notes_deny_unauthenticated(&x->notes, &x->user);
 }
 
+static void refuse_untrusted(struct exchange *x)
+{
+    response_send_error(x->request, 403, "untrusted_network", "%s", users_untrusted_message);
+    request_notes_deny_untrusted(&x->notes);
+}
+
 void access_require_credentials(struct exchange *x)
 {
+    if (users_turn_away(x->api->users, &x->user)) {
+        refuse_untrusted(x);
+        return;
+    }
     add_challenge(x);
     if (refuse_certificate(x, ""))
         return;
@@ -99,9 +111,13 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
     http_response_line(x->request, challenge);
     if (refuse_certificate(x, advice("; a joining server needs only the cluster's -secret")))
         return;
-    response_send_error(x->request, 401, "unauthorized",
-                        "a joining server needs the cluster's -secret, and a client needs %s" A_TOKEN,
-                        alternative_to_token(x));
+    if (users_turn_away(x->api->users, &x->user))
+        response_send_error(x->request, 401, "unauthorized", "%s; a joining server needs only the cluster's -secret",
+                            users_untrusted_message);
+    else
+        response_send_error(x->request, 401, "unauthorized",
+                            "a joining server needs the cluster's -secret, and a client needs %s" A_TOKEN,
+                            alternative_to_token(x));
     if (x->user.has_token && !access_has_mac(x))
         note_unauthenticated(x);
     else
@@ -158,6 +174,7 @@ struct new_request access_describe(const struct exchange *x)
                                 .certificate = http_request_certificate(x->request),
                                 .on_behalf_of = x->request->injection != NULL ? x->request->injection->user : NULL,
                                 .ip = http_request_ip(x->request),
+                                .is_local = http_request_is_local(x->request),
                                 .access = x->action->access};
 }
 
@@ -179,7 +196,7 @@ static void on_inquiry_ended(void *exchange, enum password_outcome outcome, cons
     struct exchange *x = exchange;
 
     if (outcome == PASSWORD_DONE)
-        (void)users_find(x->api->users, view_of_text(token), &x->user);
+        (void)users_log_in(x->api->users, token, &x->user);
     http_request_resume(x->request, outcome == PASSWORD_BUSY ? refuse_password_for_now : begin_again);
 }
 

@@ -307,6 +307,9 @@ static const char *preview_of(const struct exchange *x, const struct user_reques
         return "Every client will immediately need a user's token, password or certificate.";
     if (!users_auth_enabled(x->api->users))
         return "Authentication is already disabled.";
+    if (x->api->options.refuses_other_machines)
+        return "The clients of other machines will be refused, and every client on a member's machine will be able to "
+               "read and change everything. The users are kept.";
     return "Every client that can connect will be able to read and change everything. The users are kept.";
 }
 

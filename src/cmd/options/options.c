@@ -207,6 +207,8 @@ static enum err read_option(const struct words *w, struct options *out, struct w
     if (w->option != NULL) {
         if (strcmp(w->option->name, "cors") == 0 && out->cors != NULL)
             return why_set(why, ERR_INVALID, "-cors is given twice: give it once, with commas between the origins");
+        if (strcmp(w->option->name, "allowed-hosts") == 0 && out->allowed_hosts != NULL)
+            return why_set(why, ERR_INVALID, "-allowed-hosts is given twice: give it once, with commas between names");
         snprintf(name, sizeof name, "-%s", w->option->name);
         return set(w->option, out, name, w->value, why);
     }

@@ -224,6 +224,16 @@ static enum err check_admission(const struct options *o, struct why *why)
     return 0;
 }
 
+static enum err check_peer_port(const struct options *o, struct why *why)
+{
+    if (options_authenticate_peers(o) || address_is_loopback(o->listen) || !options_distrust_network(o))
+        return 0;
+    return why_set(why, ERR_INVALID,
+                   "any machine that reaches the peer port could join, and read and write all keys: set -secret or "
+                   "-peer-cert (raftctl init secures a cluster), or, if all such machines are trusted, "
+                   "-trusted-network (RAFTD_TRUSTED_NETWORK=1)");
+}
+
 /* The address must be named, since that port keeps no client out. */
 static enum err take_metrics(struct options *o, struct why *why)
 {
@@ -297,6 +307,36 @@ static enum err take_origins(struct options *o, struct why *why)
     return 0;
 }
 
+/* A name may be given as a URL, because a proxy's address is usually known as one. */
+static enum err take_allowed_host(struct options *o, struct view typed, struct why *why)
+{
+    char text[ADDRESS_MAX + sizeof "https:///"];
+    struct address a = {.host = "*"};
+
+    if (text_copy(text, sizeof text, typed) != 0)
+        return why_set(why, ERR_INVALID, "-allowed-hosts lists a name that is too long: use commas between the names");
+    if (strcmp(text, "*") != 0 && address_parse_url(text, HTTP_PORT, &a) != 0)
+        return why_set(why, ERR_INVALID,
+                       "-allowed-hosts must list complete names, such as kv.example.com, or be * for any name, not "
+                       "\"%.99s\"",
+                       text);
+    if (!append(o->host_names, "", a.host))
+        return why_set(why, ERR_INVALID, "-allowed-hosts is too long: the limit is %u bytes", OPTIONS_JOIN_MAX - 1);
+    return 0;
+}
+
+static enum err take_allowed_hosts(struct options *o, struct why *why)
+{
+    struct view rest = text_trim(view_of_text(o->allowed_hosts), "," BLANKS);
+
+    do {
+        if (take_allowed_host(o, text_word(&rest, "," BLANKS), why) != 0)
+            return ERR_INVALID;
+    } while (rest.size > 0);
+    o->allowed_hosts = o->host_names;
+    return 0;
+}
+
 static enum err take_audit(struct options *o, struct why *why)
 {
     if (o->audit_reads == NULL)
@@ -364,7 +404,7 @@ static enum err check_combinations(const struct options *o, struct why *why)
                        "%s%s is not an address at which others can reach this server: set %s to its name or address%s",
                        o->profile == PROFILE_RAFTD ? "-host " : "", o->host, host_options[o->profile],
                        o->profile == PROFILE_RAFTD ? "; -bind sets the listen address" : "");
-    return 0;
+    return check_peer_port(o, why);
 }
 
 static enum err complete_raftd(struct options *o, struct why *why)
@@ -544,6 +584,8 @@ enum err options_complete(struct options *o, struct why *why)
     if (o->metrics != NULL && take_metrics(o, why) != 0)
         return ERR_INVALID;
     if (o->cors != NULL && take_origins(o, why) != 0)
+        return ERR_INVALID;
+    if (o->allowed_hosts != NULL && take_allowed_hosts(o, why) != 0)
         return ERR_INVALID;
     if (o->snapshot_format != NULL && take_snapshot_format(o, why) != 0)
         return ERR_INVALID;

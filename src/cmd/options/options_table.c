@@ -27,7 +27,8 @@ static const struct option options[] = {
     {RAFTD, KIND_TEXT, "host", AT(host), "HOST", .alias = "h",
      .text = "name or address that others use to reach this server", .default_text = "localhost"},
     {RAFTD, KIND_TEXT, "bind", AT(bind), "ADDR",
-     .text = "listen address; by default loopback if -host is a loopback name, otherwise all addresses"},
+     .text = "listen address; by default loopback if -host is a loopback name, otherwise all addresses, or with "
+             "-trusted-network, -host and loopback"},
     {RAFTD, KIND_NUMBER, "peer-port", AT(peer_port), "PORT", 1, 65535, .text = "peer port (client port + 10000)"},
 
     {ETCD, KIND_NUMBER, "id", AT(id), "N", 1, RAFT_MEMBERS_MAX, 1,
@@ -133,6 +134,10 @@ static const struct option options[] = {
      .text = "reject members without a server certificate signed by one of these CAs"},
     {ALL, KIND_TEXT, "users", AT(users), "FILE",
      .text = "enable authentication, and accept the users in this file as well as stored users"},
+    {ALL, KIND_FLAG, "trusted-network", AT(trusts_network),
+     .text = "let other machines read, write and join without credentials"},
+    {ALL, KIND_TEXT, "allowed-hosts", AT(allowed_hosts), "NAME[,...]",
+     .text = "without authentication or TLS, accept these names in the Host header as well as -host"},
     {RAFTD, KIND_FLAG, "forward", AT(forward), .text = "forward HTTP writes to the leader instead of redirecting them"},
     {RAFTD, KIND_TEXT, "cors", AT(cors), "ORIGIN[,...]",
      .text = "allow requests from web pages of these origins, such as https://app.example.com"},

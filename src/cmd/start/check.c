@@ -202,6 +202,9 @@ void start_check_admission(struct users *users, const struct options *o)
                      "RAFTD_TLS_CLIENT_CA to the CA file\"",
                      of_etcd[i]);
     }
+    if (options_refuse_other_machines(o))
+        log_warn("the clients of other machines are refused, because authentication is disabled: to-do=\"set -users, "
+                 "or -trusted-network\"");
     if (o->tls_cert != NULL)
         log_info(advice(
             "every client may do everything: TLS does not authenticate clients without users or -tls-client-ca"));
@@ -363,16 +366,22 @@ struct why start_check_files(const struct options *o, struct verify *v)
     return unsuitable;
 }
 
+static void check_port_on_all(const struct options *o, const char *bind, uint64_t port, struct verify *v)
+{
+    for (unsigned n = 0; options_listen_host(o, bind, n) != NULL; n++)
+        check_port(options_listen_host(o, bind, n), port, v);
+}
+
 static void check_ports(const struct options *o, struct verify *v)
 {
     for (unsigned i = 0; i < o->endpoint_count; i++)
         check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, v);
     if (o->endpoint_count == 0)
-        check_port(options_client_bind(o), o->port, v);
-    check_port(o->listen, o->peer_port, v);
+        check_port_on_all(o, options_client_bind(o), o->port, v);
+    check_port_on_all(o, o->listen, o->peer_port, v);
     for (unsigned i = 0; i < o->peer_listener_count; i++)
         check_port(o->peer_listeners[i].host, o->peer_listeners[i].port, v);
-    check_port(o->listen, o->admin_port, v);
+    check_port_on_all(o, o->listen, o->admin_port, v);
     check_port(o->metrics_address.host, o->metrics_address.port, v);
 }
 

@@ -226,6 +226,17 @@ static void print_backups(const json_t *status)
     putchar('\n');
 }
 
+static void print_network(const json_t *status)
+{
+    const char *network = field_text(status, "network");
+
+    if (strcmp(network, "trusted") == 0)
+        printf("network: %s trusts every machine that reaches it (-trusted-network)\n", field_text(status, "name"));
+    if (strcmp(network, "refused") == 0)
+        printf("network: %s refuses the clients of other machines, because authentication is disabled\n",
+               field_text(status, "name"));
+}
+
 void status_print_conditions(const json_t *status, const char *invocation)
 {
     const json_t *conditions = json_object_get(status, "conditions");
@@ -275,6 +286,8 @@ void status_table_print(const json_t *members, enum status_source source, const 
     for (size_t i = 0; i < json_array_size(members); i++)
         print_backups(json_object_get(json_array_get(members, i), "status"));
     status_print_archives(members);
+    for (size_t i = 0; i < json_array_size(members); i++)
+        print_network(json_object_get(json_array_get(members, i), "status"));
     for (size_t i = 0; i < json_array_size(members); i++)
         status_print_conditions(json_object_get(json_array_get(members, i), "status"), invocation);
 }

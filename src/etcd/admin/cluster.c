@@ -146,7 +146,9 @@ static void after_linearizable_barrier(struct rpc *r)
 /* The stale barrier only fills in the header of the response. */
 void cluster_handle_member_list(struct rpc *r)
 {
-    if (r->request.members.linearizable)
+    if (users_turn_away(r->api->users, &r->caller.user))
+        rpc_refuse_unauthenticated(r);
+    else if (r->request.members.linearizable)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
         rpc_barrier(r, SERVICE_STALE, respond_with_members);

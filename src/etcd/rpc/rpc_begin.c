@@ -125,10 +125,11 @@ static void begin_again(struct rpc *r)
     begin(r, (struct new_request){.on_behalf_of = &r->caller.user});
 }
 
-void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate)
+void rpc_begin(struct rpc *r, struct new_request client)
 {
     CHECK(rpc_has_client(r));
-    begin(r, (struct new_request){.credentials = credentials, .certificate = certificate, .ip = r->caller.ip});
+    client.ip = r->caller.ip;
+    begin(r, client);
 }
 
 void rpc_submit(struct rpc *r, const struct user *user, struct view request)

@@ -46,7 +46,7 @@ static void on_inquiry_ended(void *rpc, enum password_outcome outcome, const cha
 
     rpc_end_wait(r, &for_inquiry);
     if (outcome == PASSWORD_DONE)
-        (void)users_find(r->api->users, view_of_text(token), &r->caller.user);
+        (void)users_log_in(r->api->users, token, &r->caller.user);
     go_on(r, outcome, token);
 }
 

@@ -62,6 +62,11 @@ void rpc_refuse_unauthenticated(struct rpc *r)
         refuse_certificate(r, &why);
         return;
     }
+    if (users_turn_away(r->api->users, &r->caller.user)) {
+        request_notes_deny_untrusted(&r->stats.notes);
+        rpc_fail(r, GRPC_DENIED, users_untrusted_message);
+        return;
+    }
     request_notes_deny_unauthenticated(&r->stats.notes, &r->caller.user);
     if (r->caller.user.has_token)
         rpc_fail(r, GRPC_UNAUTHENTICATED, INVALID_TOKEN);
@@ -103,6 +108,8 @@ bool rpc_admits_unauthenticated(const struct rpc *r)
 
     if (rpc_admits_monitor(r))
         return true;
+    if (users_turn_away(r->api->users, &r->caller.user))
+        return false;
     if (!r->method->refuses_in_responses || !refuses_as_etcd(r))
         return false;
     return !users_explain_certificate(r->api->users, &r->caller.user, &why);

@@ -11,6 +11,7 @@
 #include <sys/queue.h>
 
 #include "api_common/context.h"
+#include "api_common/request_begin.h"
 #include "base/bytes.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/internal_request.h"
@@ -102,10 +103,10 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip);
  * deadline. */
 void rpc_set_timeout(struct rpc *r, struct view text);
 
-/* Authenticates the client from its credentials and certificate, and runs the admission checks. If
- * they reject the request, the RPC fails. Every RPC needs exactly one call of rpc_begin or
- * rpc_submit, after the rpc_set_* calls, even if it has already failed. */
-void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate);
+/* Authenticates the client from the fields `credentials`, `certificate` and `is_local`, and runs
+ * the admission checks. If they reject the request, the RPC fails. Every RPC needs exactly one call
+ * of rpc_begin or rpc_submit, after the rpc_set_* calls, even if it has already failed. */
+void rpc_begin(struct rpc *r, struct new_request client);
 /* Like rpc_begin, for an RPC without a client connection. Also adds the RPC's only request, and
  * starts handling it. */
 void rpc_submit(struct rpc *r, const struct user *user, struct view request);

@@ -350,7 +350,9 @@ static void begin(const struct http_request *request, struct rpc *r)
 
     r->caller.needs_leader = view_equal(headers[HEADER_METADATA_HASLEADER], view_of_text("true"));
     rpc_set_timeout(r, headers[HEADER_GRPC_TIMEOUT]);
-    rpc_begin(r, credentials_of(request), http_request_certificate(request));
+    rpc_begin(r, (struct new_request){.credentials = credentials_of(request),
+                                      .certificate = http_request_certificate(request),
+                                      .is_local = http_request_is_local(request)});
 }
 
 static void set_user(struct rpc *r, const char *user)
@@ -469,7 +471,7 @@ static void serve_method(struct http_request *request, struct view method_path)
 {
     if (request->head.method != METHOD_POST)
         response_send_other_method(request, "POST, OPTIONS");
-    else if (screen_site(request))
+    else if (screen_host(request) && screen_site(request))
         start_rpc(request, method_path);
 }
 

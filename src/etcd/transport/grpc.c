@@ -246,7 +246,9 @@ static bool begin(struct grpc_stream *s)
 
     if (!is_of_grpc)
         rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a gRPC request"); /* for the counts */
-    rpc_begin(s->rpc, bytes_view(&s->credentials), http2_certificate(s->stream));
+    rpc_begin(s->rpc, (struct new_request){.credentials = bytes_view(&s->credentials),
+                                           .certificate = http2_certificate(s->stream),
+                                           .is_local = http2_is_local(s->stream)});
     bytes_clear(&s->credentials);
     s->has_begun = true;
     if (s->rpc->etcd->is_outside_cluster)

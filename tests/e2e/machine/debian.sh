@@ -55,7 +55,8 @@ check_line=$(sed -n '/^# *cat /,/-check/s/^#//p' "$top/scripts/debian/raftd.defa
 check_start() {
     on alpha "$check_line" 2>&1
 }
-printf '%s\n' RAFTD_HOST=alpha RAFTD_CLUSTER=alpha,beta,gamma | on alpha 'cat >>/etc/default/raftd'
+printf '%s\n' RAFTD_HOST=alpha RAFTD_CLUSTER=alpha,beta,gamma RAFTD_TRUSTED_NETWORK=1 |
+    on alpha 'cat >>/etc/default/raftd'
 matches "raftd -check says what a start does" 'a start forms the cluster alpha' "$(check_start)"
 on alpha 'echo export RAFTD_NAME=a >>/etc/default/raftd'
 matches "and refuses a line that systemd ignores" 'ignores a line with "export"' "$(check_start)"

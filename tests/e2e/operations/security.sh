@@ -31,7 +31,8 @@ check "the packages are made" make_packages
 raftctl init -json "${hosts[@]}" >init.json
 check "and installed" type_line "$(printed 0)"
 for host in "${hosts[@]}"; do
-    printf '%s\n' "RAFTD_HOST=$host" RAFTD_CLUSTER=alpha,beta,gamma >>"$machines/$host/etc/default/raftd"
+    printf '%s\n' "RAFTD_HOST=$host" RAFTD_CLUSTER=alpha,beta,gamma RAFTD_TRUSTED_NETWORK=1 \
+        >>"$machines/$host/etc/default/raftd"
     check "$host starts without any security" ssh "root@$host" systemctl enable --now raftd
 done
 export RAFTCTL_SERVERS=alpha,beta,gamma

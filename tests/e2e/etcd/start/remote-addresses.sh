@@ -61,6 +61,6 @@ from_page() { # HOST
 }
 equals "nor does a page of localhost" 200 "$(from_page localhost)"
 equals "a page whose name was pointed at this machine is refused" 403 "$(from_page attacker.example)"
-matches "and is advised to use https" 'use an https URL' \
+matches "and is told how to allow the name" RAFTD_ALLOWED_HOSTS \
     "$(curl -s -m "$patience" -H 'Accept-Language: en' -H 'Host: attacker.example' "$(url 1)/db/a")"
 finish
