@@ -307,8 +307,6 @@ static void serve(struct http_request *request)
         return;
     }
     x->type = x->action->type;
-    if (x->action->access != FOR_ANYBODY && !screen_host(request))
-        return;
     if (!is_safe(x->head->method) && !is_of_member_page && !screen_site(request))
         return;
     if (choose_forwarding(x))

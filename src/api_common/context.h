@@ -23,7 +23,7 @@ struct api_options {
     unsigned max_txn_ops;        /* the maximum number of items in each list of etcd's Txn */
     bool trusts_network;         /* true with -trusted-network */
     bool refuses_other_machines; /* true if other machines can connect, but need credentials */
-    /* Without authentication or TLS, the Host header may have these public names (screening.c). */
+    /* Without authentication or TLS, browsers may use these public names (screening.c). */
     struct {
         const char *host, *bind;
         const char *listed; /* comma-separated, or NULL */

@@ -22,7 +22,9 @@ bool client_prefers(const struct http_request *r, const char *type, const char *
 
 bool client_is_browser(const struct http_request *r)
 {
-    return http_request_header(r, HEADER_ACCEPT_LANGUAGE) != NULL;
+    if (http_request_header(r, HEADER_ACCEPT_LANGUAGE) != NULL)
+        return true;
+    return view_starts_with(r->head.fields.headers[HEADER_USER_AGENT], view_of_text("Mozilla/"));
 }
 
 /* A page of another site needs no Access-Control header to load a value as a script, a style or an

@@ -21,9 +21,9 @@
 #define TYPE_NDJSON "application/x-ndjson"
 #define TYPE_BYTES  "application/octet-stream"
 
-/* Returns whether the client appears to be a browser, because the request has an Accept-Language
- * header. Browsers send that header and a page cannot suppress it, whereas few other programs send
- * it. */
+/* Returns whether the client appears to be a browser, by two headers that few other programs send.
+ * A page cannot suppress Accept-Language, and a headless browser that omits it is known by its
+ * User-Agent. */
 bool client_is_browser(const struct http_request *r);
 
 struct response {

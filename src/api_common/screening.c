@@ -9,10 +9,9 @@
  *   that -cors lists (cors.c).
  * - DNS rebinding: a page can point its own host name at this machine after it was loaded, and then
  *   counts as the same site. It has no credentials, and fails a TLS handshake. A server without
- *   either defence therefore accepts only its own names, and those that no other person can own:
- *   localhost, an address, or a name without a dot. No header identifies every browser, so programs
- *   are exempt only on routes that anybody may use. etcd accepts any name, so a server that is
- *   started as etcd refuses only browsers, and only where it serves this machine alone. */
+ *   either defence therefore answers browsers only if they use its own names, or those that no
+ *   other person can own: localhost, an address, or a name without a dot. Programs can use any
+ *   name. etcd has no such check, so a server that is started as etcd makes it only on loopback. */
 #include "api_common/screening.h"
 
 #include <strings.h>
@@ -118,22 +117,22 @@ static bool is_open_to_pages(const struct http_request *r)
 {
     const struct api_context *api = scratch_of(r)->api;
 
-    if (r->injection != NULL) /* the member that forwarded it has checked its name */
-        return false;
     if (api->options.etcd.names_etcd_flags)
-        return client_is_browser(r) && (api->options.local_only || r->is_local_only);
+        return api->options.local_only || r->is_local_only;
     return !r->http->speaks_tls && !users_need_credentials(api->users);
 }
 
-bool screen_host(struct http_request *r)
+static bool may_be_rebound(const struct http_request *r)
+{
+    return client_is_browser(r) && is_open_to_pages(r) && has_foreign_host(r);
+}
+
+static void refuse_rebound(struct http_request *r)
 {
     const char *message = advice("the Host header has a name that is not this server's, as in a DNS rebinding attack: "
                                  "use its own name, its address or localhost, or list the name in -allowed-hosts");
 
-    if (!is_open_to_pages(r) || !has_foreign_host(r))
-        return true;
     deny(r, (struct denial){403, "strange_host", "the Host header is not a name of this server", message});
-    return false;
 }
 
 /* ---- the head ---- */
@@ -184,8 +183,8 @@ bool screen_head(struct http_request *r)
         response_send_error(r, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
     else if (is_partial_upload(r))
         response_send_invalid(r, "Content-Range: partial uploads are not supported, send the whole value");
-    else if (client_is_browser(r) && !screen_host(r))
-        return false;
+    else if (may_be_rebound(r))
+        refuse_rebound(r);
     else if (r->lacks_tls)
         refuse_without_tls(r);
     else if (r->allowed_hosts != NULL && !lists_host(r->allowed_hosts, r))

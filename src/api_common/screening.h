@@ -7,11 +7,9 @@
 #include "front/request.h"
 
 /* Checks that the request line and headers are valid and unambiguous, that the request uses TLS if
- * the server does, and that a browser passes screen_host. This is the first check of every request.
- */
+ * the server does, and that it is not a DNS rebinding attack. This is the first check of every
+ * request. */
 bool screen_head(struct http_request *r);
-/* Rejects a possible DNS rebinding attack. Call it unless anybody may make the request. */
-bool screen_host(struct http_request *r);
 /* screen_stopping rejects the request if the server is stopping. Use it for requests that bypass
  * request_begin, which makes the same check: requests without a handler, and etcd's health checks.
  * screen_refuse_stopping sends the same rejection unconditionally. */

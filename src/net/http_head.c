@@ -22,6 +22,7 @@ const char *const http_header_names[HEADERS] = {
     [HEADER_IF_MATCH] = "If-Match",
     [HEADER_IF_NONE_MATCH] = "If-None-Match",
     [HEADER_ACCEPT_LANGUAGE] = "Accept-Language",
+    [HEADER_USER_AGENT] = "User-Agent",
     [HEADER_ORIGIN] = "Origin",
     [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",

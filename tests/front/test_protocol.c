@@ -513,7 +513,7 @@ static int request_as_host(struct world *w, const char *line, const char *host, 
 
 static const char from_browser[] = "Accept-Language: en\r\n";
 
-START_TEST(an_open_server_refuses_a_foreign_name)
+START_TEST(an_open_server_refuses_browsers_that_use_a_foreign_name)
 {
     static const char *const ours[] = {"localhost:4001",   "LOCALHOST",      "127.0.0.1:4001", "[::1]:4001",
                                        "db:4001",          "db.localhost:1", "10.0.0.1",       "kv1.example.org:1",
@@ -538,9 +538,9 @@ START_TEST(an_open_server_refuses_a_foreign_name)
         ck_assert_msg(request_as_host(w, "GET /cluster", ours[i], from_browser) == 200, "%s", ours[i]);
     for (size_t i = 0; i < countof(theirs); i++) {
         ck_assert_msg(request_as_host(w, "GET /livez", theirs[i], from_browser) == 403, "%s", theirs[i]);
-        ck_assert_int_eq(request_as_host(w, "GET /db/k", theirs[i], ""), 403);
-        ck_assert_int_eq(request_as_host(w, "POST /v3/kv/range", theirs[i], ""), 403);
-        ck_assert_int_eq(request_as_host(w, "GET /livez", theirs[i], ""), 200);
+        ck_assert_int_eq(request_as_host(w, "GET /db/k", theirs[i], "User-Agent: Mozilla/5.0\r\n"), 403);
+        ck_assert_int_eq(request_as_host(w, "POST /v3/kv/range", theirs[i], from_browser), 403);
+        ck_assert_int_eq(request_as_host(w, "GET /cluster", theirs[i], "User-Agent: curl/8\r\n"), 200);
     }
     o->names.listed = "*";
     ck_assert_int_eq(request_as_host(w, "GET /cluster", "evil.example", from_browser), 200);
@@ -548,7 +548,7 @@ START_TEST(an_open_server_refuses_a_foreign_name)
 }
 END_TEST
 
-START_TEST(as_etcd_only_a_local_server_refuses_a_foreign_name_and_only_of_browsers)
+START_TEST(as_etcd_only_a_local_server_refuses_a_foreign_name)
 {
     struct world *w = start_world(4, &patient);
     struct api_options *o = &w->apis->context->options;
@@ -780,8 +780,7 @@ TEST_MAIN("http_protocol", ambiguous_framing_is_refused, malformed_chunks_are_re
           connections_stay_or_end_as_asked, the_target_may_be_a_whole_uri, a_number_may_begin_with_any_number_of_zeros,
           there_are_no_files, options_can_be_asked_of_the_server, head_responses_have_no_body,
           no_page_of_another_site_may_read_responses, no_page_of_another_site_may_write,
-          an_open_server_refuses_a_foreign_name,
-          as_etcd_only_a_local_server_refuses_a_foreign_name_and_only_of_browsers,
+          an_open_server_refuses_browsers_that_use_a_foreign_name, as_etcd_only_a_local_server_refuses_a_foreign_name,
           only_the_leader_answers_200_to_leader, a_port_that_is_taken_is_named,
           a_retiring_server_answers_until_connections_stop, a_closing_server_serves_the_connections_that_it_has,
           silent_clients_and_long_polls_do_not_hold_up_a_closing_server,

@@ -124,7 +124,7 @@ class Member:
         listen = "0.0.0.0" if self.namespace else self.real
         command = [*self.namespace, c.raftd, "-name", self.name, "-host", self.host(), "-bind", listen,
                    "-p", str(CLIENT_PORT), "-peer-port", str(PEER_PORT), "-join-timeout", "120000",
-                   "-record", self.recording, *c.options]
+                   "-trusted-network", "-record", self.recording, *c.options]
         if self.joins:
             others = [m for m in c.members if m.in_cluster and m is not self]
             command += ["-join", ",".join(f"{m.host()}:{PEER_PORT}" for m in others)]

@@ -137,7 +137,7 @@ static const struct option options[] = {
     {ALL, KIND_FLAG, "trusted-network", AT(trusts_network),
      .text = "let other machines read, write and join without credentials"},
     {ALL, KIND_TEXT, "allowed-hosts", AT(allowed_hosts), "NAME[,...]",
-     .text = "without authentication or TLS, accept these names in the Host header as well as -host"},
+     .text = "without authentication or TLS, let browsers use these names as well as -host"},
     {RAFTD, KIND_FLAG, "forward", AT(forward), .text = "forward HTTP writes to the leader instead of redirecting them"},
     {RAFTD, KIND_TEXT, "cors", AT(cors), "ORIGIN[,...]",
      .text = "allow requests from web pages of these origins, such as https://app.example.com"},

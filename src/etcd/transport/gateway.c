@@ -471,7 +471,7 @@ static void serve_method(struct http_request *request, struct view method_path)
 {
     if (request->head.method != METHOD_POST)
         response_send_other_method(request, "POST, OPTIONS");
-    else if (screen_host(request) && screen_site(request))
+    else if (screen_site(request))
         start_rpc(request, method_path);
 }
 

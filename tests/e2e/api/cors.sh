@@ -60,7 +60,7 @@ shared $app POST 1 /cluster/leader 403 "${bearer[@]}"
 shared $app PUT 1 /db/k 400 -H 'Content-Length: x'
 shared $app POST 1 /db/k 403 -u ":$(token web)"
 matches "a write with a password is told to use a token" 'Bearer TOKEN' "$body"
-shared $app GET 1 /livez 403 -H 'Host: app.test' -H 'Accept-Language: en'
+shared $app GET 1 /livez 200 -H 'Host: app.test' -H 'Accept-Language: en' # with users, any name is safe
 answers GET 1 /livez 200
 equals "a response without an origin also varies" Origin "$(header Vary)"
 from "http://localhost:$(port 1)" OPTIONS 1 /status 204

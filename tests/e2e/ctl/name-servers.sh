@@ -51,9 +51,9 @@ equals "the requests of a lock share one look-up" $((earlier + 1)) "$(wc -l <loo
 
 # The C library would wait for five minutes, and `ctl` ends raftctl sooner.
 printf '%s\n' 'nameserver 127.0.0.53' >resolv.conf
-start 2 -host alpha.test
+start 2 -host alpha.test -bind 127.0.0.1
 eventually "member 2, which has a host name, is ready" 10 ready 2
-start 3 -host alpha.test -join "alpha.test:$(port 2)"
+start 3 -host alpha.test -bind 127.0.0.1 -join "alpha.test:$(port 2)"
 eventually "member 3 follows it" 10 ready 3
 printf '%s\n' 'nameserver 127.0.0.52' 'nameserver 127.0.0.52' 'options timeout:30 attempts:5' >resolv.conf
 names=$(printf '%s.test:1,' a b c d e f)
