@@ -346,8 +346,6 @@ static enum err join_cluster(struct run *r, struct why *why)
     if (err != 0)
         return err;
     log_info("joined: cluster=%" PRIu64 " index=%" PRIu64, joined.cluster, joined.joined);
-    if (r->options->etcd_dir != NULL)
-        member_dir_forget_reset(r->options->datadir);
     return 0;
 }
 

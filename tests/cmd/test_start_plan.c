@@ -16,7 +16,6 @@ enum { OWN = 11, OTHER };
 #define DATA          .files = FILES_DATA, .data_id = OWN
 #define MEMBER_OF(id) .has_member = true, .has_guard = true, .marker_id = (id)
 #define ETCD_FILES    .has_member = true, .has_etcd_database = true
-#define IN_PLACE      .marker_is_in_place = true
 #define UNMOVED       .place = PLACE_UNMOVED
 #define LONE_IMPORT   .place = PLACE_OF_LONE_IMPORT
 
@@ -28,7 +27,7 @@ static const struct {
 } choices[] = {
     {"nothing yet", {.files = FILES_NO_DIRECTORY}, "bootstraps", NULL},
     {"ran etcd", {ETCD_FILES}, "imports", NULL},
-    {"kept the marker and raftd-data", {DATA, MEMBER_OF(OWN), IN_PLACE}, "resumes", "serves the data"},
+    {"kept the marker and raftd-data", {DATA, MEMBER_OF(OWN)}, "resumes", "serves the data"},
     {"copied both", {DATA, MEMBER_OF(OWN)}, "resumes", NULL},
     {"kept both after an import", {DATA, MEMBER_OF(OWN), .has_etcd_database = true}, "resumes", NULL},
 
@@ -58,7 +57,7 @@ static const struct {
      "sets aside, brings back, resumes",
      "serves its data again"},
     {"the same without current data",
-     {MEMBER_OF(OTHER), IN_PLACE, .marker_has_old_data = true},
+     {MEMBER_OF(OTHER), .marker_has_old_data = true},
      "brings back, resumes",
      NULL},
     {"the same after an interrupted start",
@@ -71,17 +70,10 @@ static const struct {
      "sets aside, brings back, resumes",
      NULL},
 
-    {"deleted or moved raftd-data", {MEMBER_OF(OWN), IN_PLACE}, "misses data, bootstraps", "has no data (C, D)"},
-    {"deleted raftd-data of a lone import",
-     {MEMBER_OF(OWN), IN_PLACE, .has_etcd_database = true},
-     "misses data, imports",
-     NULL},
-    {"deleted raftd-data of another import", {MEMBER_OF(OWN), .has_etcd_database = true}, "refuses without data", NULL},
-    {"copied member alone", {MEMBER_OF(OWN)}, "refuses without data", NULL},
-    {"emptied raftd-data",
-     {.files = FILES_EMPTY_DIRECTORY, MEMBER_OF(OWN), IN_PLACE},
-     "refuses without data",
-     "refuses"},
+    {"deleted or moved raftd-data", {MEMBER_OF(OWN)}, "refuses without data", "refuses"},
+    {"deleted raftd-data of an import", {MEMBER_OF(OWN), .has_etcd_database = true}, "refuses without data", NULL},
+    {"deleted the marker too", {MEMBER_OF(0), .has_etcd_database = true}, "imports", NULL},
+    {"emptied raftd-data", {.files = FILES_EMPTY_DIRECTORY, MEMBER_OF(OWN)}, "refuses without data", "refuses"},
     {"deleted raftd-data and the marker", {MEMBER_OF(0)}, "bootstraps", "has no data"},
 };
 
@@ -109,8 +101,8 @@ START_TEST(each_action_of_an_operator_has_its_result)
             start_plan_for(&choices[i].directory, &member, (struct start_request){.is_etcd = true});
         char result[100];
 
-        snprintf(result, sizeof result, "%s%s%s%s", p.sets_aside ? "sets aside, " : "",
-                 p.brings_back ? "brings back, " : "", p.misses_data ? "misses data, " : "", name_of(p.action));
+        snprintf(result, sizeof result, "%s%s%s", p.sets_aside ? "sets aside, " : "",
+                 p.brings_back ? "brings back, " : "", name_of(p.action));
         ck_assert_msg(strcmp(result, choices[i].result) == 0, "%s: %s", choices[i].action, result);
     }
 }

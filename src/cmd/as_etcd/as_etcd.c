@@ -227,8 +227,6 @@ static enum err prepare_directory(struct as_etcd *e, struct options *o, struct w
         err = etcd_takeover(&e->survey, o, wal_dir, why);
     if (err == 0)
         err = member_dir_mark(dir, why);
-    if (err == 0 && plan.misses_data && !start_joins(plan.action))
-        member_dir_record_reset(dir);
     if (err == 0 && plan.forces)
         err = force_new_cluster(o, why);
     if (err == 0)

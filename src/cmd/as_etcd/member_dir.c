@@ -151,7 +151,6 @@ static struct start_directory gather_facts(const struct member_dir *m)
         .has_etcd_database = has_etcd_database(m),
         .marker_id = m->marker.id,
         .marker_has_old_data = has_old(m, m->marker.id),
-        .marker_is_in_place = marker_is_at(m->marker.member_fingerprint, top, path_add(top, SNAP).text),
         .files = find_files(m),
         .data_id = m->data.id,
         .is_partly_set_aside = is_partly_moved(m),
@@ -177,7 +176,7 @@ static enum err explain_lost_marker(const struct member_dir *m, enum err err, co
 enum err member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why)
 {
     const char *top = m->top.text;
-    const char *to_reset = m->facts.has_etcd_database ? MEMBER_DIR_MARKER " to import etcd's files"
+    const char *to_reset = m->facts.has_etcd_database ? MEMBER_DIR_MARKER " to import etcd's old files"
                                                       : "/member to start with an empty store";
     struct why cause = {};
 
@@ -185,7 +184,7 @@ enum err member_dir_refuse(const struct member_dir *m, enum start_action refusal
         why_printf(
             &cause,
             "%.60s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
-            "directory, or delete %.100s%s; if its cluster still runs, add the member again with a new --data-dir",
+            "directory; to give up its keys and users, delete %.60s%s; if its cluster still runs, add the member again with a new --data-dir",
             top, top, to_reset);
     else if (refusal == START_REFUSE_FOREIGN_MARKER)
         why_printf(&cause, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
@@ -387,8 +386,6 @@ enum err member_dir_arrange(const struct member_dir *m, struct start_plan plan, 
 
     if (plan.sets_aside)
         err = set_aside_unless_running(m, why);
-    if (err == 0 && plan.misses_data)
-        log_warn("raftd-data is missing, so this member is reset: path=\"%s\"", m->top.text);
     if (err == 0 && plan.brings_back)
         err = bring_back(m, why);
     return err;
@@ -429,8 +426,9 @@ static bool is_lone_import(const struct member_dir *m, struct datadir *d)
     return recover_count_members(d).current <= 1;
 }
 
-/* A directory gets no fingerprint if the loss of the other one must not be a reset. These are the
- * cases B and D of plan.h. In D, one member of a larger cluster would import etcd's files again. */
+/* A directory gets no fingerprint if the loss of the other one must not be a reset. For the data,
+ * that is case B of plan.h. Releases up to 0.9.0 also reset a member that has lost its data, unless
+ * `member` has no fingerprint. */
 static struct marker take_fingerprints(const struct member_dir *m, struct datadir *d)
 {
     const char *top = m->top.text;
@@ -526,24 +524,6 @@ enum err member_dir_mark(const struct member_dir *m, struct why *why)
     if (member_dir_guard(m->top.text, &cause) != 0)
         log_warn("etcd is not kept from starting on this directory: error=\"%s\"", cause.text);
     return 0;
-}
-
-void member_dir_record_reset(const struct member_dir *m)
-{
-    const char *text = "raftd created this directory because the previous one was missing.\n"
-                       "Delete this file to end the condition data_was_missing;\n" MARKER_MANUAL ".\n";
-    const struct path path = path_add(m->datadir.text, MEMBER_DIR_RESET);
-    enum err err = file_save(path.text, text, strlen(text));
-
-    if (err == 0)
-        err = dir_sync(m->datadir.text);
-    if (err != 0)
-        log_warn("the status may not show this reset: path=\"%s\" error=\"%s\"", path.text, err_text(err));
-}
-
-void member_dir_forget_reset(const char *datadir)
-{
-    (void)file_remove(path_add(datadir, MEMBER_DIR_RESET).text); /* at worst, the condition stays */
 }
 
 struct path member_dir_required_marker(const char *top, const char *datadir)

@@ -10,7 +10,6 @@
  *     member/snap/.touch/             the guard, a directory that keeps etcd from starting
  *     raftd-data/                     raftd's data
  *     raftd-data/scratch.etcd-marker  a copy of the marker that this data belongs to
- *     raftd-data/etcd-reset           shows that this data replaces a missing raftd-data
  *     raftd-data.old-ID/              data that was set aside because its marker was gone
  *
  * At startup, etcd tests whether member/snap is writable by writing a file named .touch. The guard
@@ -29,7 +28,8 @@
 #define MEMBER_DIR_MARKER "/member/snap/raftd-marker"
 /* While this file exists in raftd's data directory, --force-new-cluster has no effect. */
 #define MEMBER_DIR_FORCED "/etcd-forced"
-/* While this file exists there, the member reports CONDITION_DATA_WAS_MISSING. */
+/* Releases up to 0.9.0 create this file there if they start without raftd-data. While it exists,
+ * the member reports CONDITION_DATA_WAS_MISSING. */
 #define MEMBER_DIR_RESET "/etcd-reset"
 
 /* The state of a --data-dir. */
@@ -63,11 +63,6 @@ enum err member_dir_arrange(const struct member_dir *m, struct start_plan plan, 
  *
  * The function creates `datadir` if that is missing, so call it after any import of etcd's data. */
 enum err member_dir_mark(const struct member_dir *m, struct why *why);
-/* Creates the file MEMBER_DIR_RESET. Call it after member_dir_mark. After a failure, or a crash
- * between the two calls, only the log shows the reset. */
-void member_dir_record_reset(const struct member_dir *m);
-/* Removes that file, once the member has joined a cluster and gets its keys from there. */
-void member_dir_forget_reset(const char *datadir);
 /* Creates the guard durably, unless it exists. */
 enum err member_dir_guard(const char *top, struct why *why);
 

@@ -100,9 +100,6 @@ static void check_directory(struct preflight *p)
     else
         rehearsal_report(&p->rehearsal, FINDING_NOTE, "a start %s%s",
                          plan.sets_aside ? "sets raftd's data aside, and " : "", action.text);
-    if (plan.misses_data)
-        rehearsal_report(&p->rehearsal, FINDING_NOTE, "raftd has used this directory before, but %s is missing",
-                         e->survey.dir.current.text);
     if (stat(e->etcd_dir, &status) != 0)
         return; /* preflight_check_members reports it */
     if (faccessat(AT_FDCWD, e->etcd_dir, W_OK | X_OK, AT_EACCESS) != 0)

@@ -391,16 +391,6 @@ static void announce_reset(const struct start_survey *s, struct start_plan plan)
 
     if (plan.sets_aside)
         printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", data, s->dir.top.text);
-    else if (plan.misses_data && start_joins(plan.action))
-        printf("%s: this directory is missing, so a start resets the member\n", data);
-    else if (plan.misses_data && plan.action == START_FORM)
-        printf("%s: this directory is missing, so a start resets the member; unless it joins a running cluster, it "
-               "serves %s; to prevent that, mount or restore the directory first\n",
-               data, start_survey_describe_substitute(s));
-    else if (plan.misses_data)
-        printf("%s: this directory is missing, so a start resets the member to %s; to prevent that, mount or restore "
-               "the directory first\n",
-               data, start_survey_describe_substitute(s));
     else if (s->dir.choice.source == SOURCE_CURRENT && dir_contains(data, MEMBER_DIR_RESET))
         printf("%s: this directory was missing at an earlier start, which reset the member to %s\n", data,
                start_survey_describe_substitute(s));

@@ -59,18 +59,6 @@ struct start_choice start_choose_data(const struct start_directory *d)
     return choice;
 }
 
-/* Returns whether raftd-data was taken away from a marker that has stayed where it was. */
-static bool marker_is_left_behind(const struct start_directory *d)
-{
-    return d->marker_id != 0 && d->marker_is_in_place && d->files == FILES_NO_DIRECTORY;
-}
-
-/* A copy of `member` alone must not turn into an empty cluster without authentication. */
-static bool marker_needs_data(const struct start_directory *d)
-{
-    return d->marker_id != 0 && !marker_is_left_behind(d);
-}
-
 static bool member_is_empty(const struct start_directory *d)
 {
     return d->has_member && member_has_nothing(d);
@@ -145,14 +133,14 @@ struct start_plan start_plan_for(const struct start_directory *d, const struct s
     const struct start_choice choice = start_choose_data(d);
     const bool has_no_data = choice.source == SOURCE_NONE;
 
-    if (has_no_data && marker_needs_data(d))
+    /* Otherwise the member would serve etcd's old files, or an empty store without users. */
+    if (has_no_data && d->marker_id != 0)
         return (struct start_plan){.action = choice.is_stale ? START_REFUSE_FOREIGN_MARKER : START_REFUSE_MISSING_DATA};
     if (has_no_data && member_is_empty(d))
         return (struct start_plan){.action = START_REFUSE_EMPTY_MEMBER};
     struct start_plan plan = {
         .sets_aside = choice.is_stale,
         .brings_back = choice.source == SOURCE_SET_ASIDE,
-        .misses_data = has_no_data && marker_is_left_behind(d),
         .forces = r.has_force_flag && obeys_force_flag(m, choice),
     };
 
@@ -164,11 +152,6 @@ bool start_lacks_data(enum start_action action)
 {
     return action == START_REFUSE_MISSING_DATA || action == START_REFUSE_FOREIGN_MARKER ||
            action == START_REFUSE_EMPTY_MEMBER;
-}
-
-bool start_joins(enum start_action action)
-{
-    return action == START_JOIN_TAKEOVER || action == START_REJOIN || action == START_CLAIM || action == START_JOIN;
 }
 
 bool start_erases(enum start_action action)

@@ -19,8 +19,7 @@
  *     replaced either by that of another member     the start is refused
  *     put back an earlier `member` whose data was   the data is set aside, if there is any, and
  *       set aside                                   the earlier data is served
- *     deleted or moved away raftd-data              there is no data; but see C and D
- *     emptied raftd-data                            the start is refused
+ *     deleted, moved away or emptied raftd-data     the start is refused
  *     deleted both raftd-data and the marker        there is no data
  *
  *  A  The data is served if it has moved since the last start, unless its member was removed. A
@@ -28,16 +27,13 @@
  *     Renaming --data-dir itself moves nothing.
  *  B  The data is served if it is a lone import, and its member is still alone and not removed. A
  *     lone import was its cluster's only member at the last start, and still had etcd's database.
- *  C  The start is refused if `member` has moved, or if release 0.6.0 wrote its marker.
- *  D  The start is refused if `member` had etcd's database, unless the data was a lone import.
  *
  * Data without an ID, as from release 0.5.0 or raftd restore, is served whatever `member` has. A
  * refused start moves nothing. If the data is set aside or there is none, the member is reset: it
  * continues as blank, without its keys and users. It therefore imports etcd's database if `member`
  * has one, however old that is. If that database lists other members, it first waits for them
  * (cmd/as_etcd/takeover_rules.h), and serves nothing if they have already taken over with it. The
- * conditions data_set_aside and data_was_missing report a reset. The second needs a marker, and
- * does not apply to a member that joins a cluster.
+ * condition data_set_aside reports data that was set aside.
  *
  * STEP 2: --force-new-cluster makes the chosen data the only member of a new cluster, even if it is
  * fenced, removed or an old copy. The flag is ignored if the data is blank, was last started with
@@ -65,7 +61,6 @@ struct start_directory {
     bool has_etcd_database;
     uint64_t marker_id;       /* 0 if there is no marker */
     bool marker_has_old_data; /* true if data with that ID was set aside */
-    bool marker_is_in_place;  /* false in the cases C and D */
 
     /* raftd's files, in raftd-data or in --data-dir itself. */
     enum start_files {
@@ -113,7 +108,7 @@ struct start_request {
 
 enum start_action {
     /* Step 1 refuses. */
-    START_REFUSE_MISSING_DATA,   /* an emptied raftd-data, and the cases C and D */
+    START_REFUSE_MISSING_DATA,   /* a marker without its data */
     START_REFUSE_FOREIGN_MARKER, /* `member` belongs to other data */
     START_REFUSE_EMPTY_MEMBER,   /* it may be a volume that is not mounted */
     /* The data is not blank. */
@@ -134,7 +129,6 @@ enum start_action {
 struct start_plan {
     bool sets_aside;
     bool brings_back;
-    bool misses_data; /* true if the member is reset because raftd-data is gone */
     bool forces;
     enum start_action action;
 };
@@ -150,7 +144,6 @@ enum start_action start_action_for(const struct start_directory *d, const struct
 struct start_plan start_plan_for(const struct start_directory *d, const struct start_member *m, struct start_request r);
 
 bool start_lacks_data(enum start_action action); /* true for the refusals of step 1 */
-bool start_joins(enum start_action action);      /* true if the keys must come from a cluster */
 bool start_erases(enum start_action action);
 
 #endif

@@ -70,19 +70,15 @@ etcd_refuses "that directory"
 mv m1/raftd-data away && mkdir m1/raftd-data
 refuses "an unmounted raftd-data" 'data in raftd-data is missing'
 rmdir m1/raftd-data
-matches "the check announces the reset of a member without raftd-data" \
-    'raftd-data: this directory is missing.*empty store, without users.*status 0' "$(dry_run)"
+refuses "a missing raftd-data" 'data in raftd-data is missing.*delete m1/member to start with an empty store'
+mv away m1/raftd-data
+touch m1/raftd-data/etcd-reset # as release 0.9.0 does, which starts without raftd-data
+matches "the check recalls an earlier release's reset" 'was missing at an earlier start.*status 0' "$(dry_run)"
 serve
-prints_nothing "moving raftd-data away resets the member" value_at 1 a
 matches "the status shows that raftd-data was missing" 'reset to an empty store.*The member directory.*data_was_missing' "$(ctl 1 status)"
-kill9 1
-matches "the check recalls the reset" 'was missing at an earlier start.*status 0' "$(dry_run)"
-serve
-check "the condition data_was_missing survives a restart" reports_condition 1 data_was_missing
 rm m1/raftd-data/etcd-reset
 eventually "the condition ends when etcd-reset is deleted" 20 status_lacks 1 data_was_missing
 stop 1
-rm -r m1/raftd-data && mv away m1/raftd-data
 check "etcdctl defragments a directory without a database" etcdctl defrag --data-dir m1
 serve
 equals "the data is served when it is back, beside the empty database" first "$(value_at 1 a)"
@@ -177,15 +173,14 @@ stop 1
 etcd_refuses "a directory that raftd took over"
 cp -a m1 taken
 mv m1/raftd-data away
-matches "the check announces a second import" "missing.*resets the member to etcd's old keys.*status 0" "$(dry_run)"
+refuses "a takeover without its data" "data in raftd-data is missing.*delete m1/$marker to import"
+rm m1/$marker
 serve
-equals "a single member without raftd-data imports etcd's files again" etcd "$(value_at 1 a)"
-matches "the status shows the second import" "reset to etcd's old keys.*data_was_missing" "$(ctl 1 status)"
+equals "without the marker, a single member imports etcd's files again" etcd "$(value_at 1 a)"
 stop 1
-rm -r m1/raftd-data && mv away m1/raftd-data
+rm -r m1 away && mv taken m1 && cp -a m1 taken
 serve
-equals "the previous raftd-data undoes the second import" raftd "$(value_at 1 a)"
-check "the previous raftd-data ends the condition" status_lacks 1 data_was_missing
+equals "the previous directories undo the second import" raftd "$(value_at 1 a)"
 rm -r m1/member
 pause 1.5 # a member that is reset stops in this time
 equals "a single member keeps running when etcd's directory is deleted" raftd "$(value_at 1 a)"
@@ -310,23 +305,23 @@ serve "$(listing_of 1 2 3)" --initial-cluster-state=existing
 equals "and then joins as a new member" cluster "$(value_at 1 a)"
 eventually "the third member is removed" 20 at 2 member remove "$(id_of 2 3)"
 eventually "the removed member stops" 20 ended 3
-rm -r m3/raftd-data
+rm -r m3/raftd-data m3/member
 eventually "the third member is added again" 20 at 2 member add m3 --peer-urls "$(peer 3)"
 as_etcd 3 "$(listing_of 1 2 3)" --initial-cluster-state=existing
 await 3
-check "a member that joins without its raftd-data has no condition" status_lacks 3 data_was_missing
+equals "and joins with an emptied directory" cluster "$(value_at 3 a)"
 
-# ---- all members lose their raftd-data, and form a new cluster ----
+# ---- all members lose their raftd-data, and form no new cluster ----
 
 for n in 1 2 3; do
     stop $n
     rm -r m$n/raftd-data
 done
-matches "the check names both outcomes for a member with a list" \
-    'unless it joins a running cluster, it serves an empty store.*status 0' "$(dry_run "$(listing_of 1 2 3)")"
-for n in 1 2 3; do as_etcd $n "$(listing_of 1 2 3)"; done
-await 1 2 3
-matches "the status of any member shows the empty cluster" 'm1: .*data_was_missing' "$(ctl 2 status)"
-eventually "a member that has joined that cluster ends its condition" 20 status_lacks 2 data_was_missing
+matches "the check refuses a member with a list, too" 'raftd-data is missing.*status 1' "$(dry_run "$(listing_of 1 2 3)")"
+for n in 1 2 3; do
+    as_etcd $n "$(listing_of 1 2 3)"
+    eventually "member $n exits without its raftd-data" 20 ended $n
+    check "and says why" logs $n 'data in raftd-data is missing'
+done
 wipe 1 2 3
 finish
