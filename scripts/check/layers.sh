@@ -32,7 +32,7 @@ api:    base/* wire/* net/http_list.h server/service/service.h server/service/se
 etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_auth $of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* etcd_files/* net/dev_channel.h net/resolver.h net/secret.h net/self_signed.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/passwords.h auth/users.h api/api.h etcd/etcd.h server/node.h server/start.h server/log_apply.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h server/join/takeover_report.h
 dev:    base/* raft/input.h wire/limits.h wire/recording.h store/disk/file.h net/dev_channel.h net/http_call.h net/socket.h api/page_file.h server/replay.h cmd/options/options.h cmd/subcommand.h
-ctl:    */limits.h base/* etcd_files/import.h etcd_files/sorter.h store/disk/dump_file.h store/disk/file.h wire/base64.h wire/changes.h wire/command.h wire/dump.h wire/history_filter.h wire/key.h wire/lock_key.h wire/jsonl/json_line.h wire/jsonl/jsonl.h wire/reader.h wire/record.h wire/revision_times.h wire/members.h wire/metadata.h wire/sizes.h wire/auth/permission.h
+ctl:    */limits.h base/* etcd_files/import.h etcd_files/sorter.h store/disk/dump_file.h store/disk/file.h wire/base64.h wire/changes.h wire/command.h wire/dump.h wire/history_filter.h wire/key.h wire/lock_key.h wire/jsonl/json_line.h wire/jsonl/jsonl.h wire/reader.h wire/record.h wire/revision_times.h wire/members.h wire/metadata.h wire/sizes.h wire/auth/auth.h wire/auth/permission.h
 '
 
 # The shared directories of src/ctl, from the top down. Each may include those after it. Any other

@@ -48,7 +48,8 @@ static const struct route admin_list[] = {
         {ON_POST, api_cluster_transfer, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
         {ON_READ, api_backup_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BACKUP},
-        {ON_PUT, api_backup_put, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_RESTORE, .parameters = NONE}}},
+        {ON_PUT, api_backup_put, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_RESTORE,
+         .parameters = "ignore-backup-auth"}}},
     {"/backups", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .page = PAGE_READS, .actions = {
         {ON_READ, api_backup_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"},
         {ON_POST, api_backup_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},

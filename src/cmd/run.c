@@ -328,8 +328,6 @@ static enum err join_cluster(struct run *r, struct why *why)
     struct identity joined = {};
     enum err err = join_run(&r->join, &joined, why);
 
-    if (err == 0 && !r->options->ignore_backup_auth)
-        err = node_set_backup_auth(r->node, joined.backup_auth, why);
     if (err != 0)
         return err;
     /* A node cannot change its id or its quota, so it is reopened. Its log is still empty. */

@@ -89,27 +89,23 @@ void run_report_admission(struct run *r)
             advice("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\""));
 }
 
-/* The mode of a restored backup applies until the operator drops it, or the store enables
- * authentication for all members. An unknown mode is a warning while every client is admitted. */
-static void follow_backup_auth(struct run *r)
+/* Authentication that is enabled in the store needs no option. An unknown mode is a warning while
+ * every client is admitted. */
+static void follow_required_auth(struct run *r)
 {
     const char *message = advice(
         "restored from a backup that does not record whether authentication was required, and every client may do "
         "everything; enable authentication (see raftd-security(7)), or start this member once with "
         "-ignore-backup-auth");
-    const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
+    const enum auth_mode recorded = datadir_identity(r->datadir)->required_auth;
+    const enum auth_mode mode =
+        service_auth_status(r->node).is_on ? AUTH_MODE_NONE : auth_mode_to_record(recorded, r->options);
     struct why why = {};
 
-    if (mode == AUTH_MODE_NONE)
-        return;
-    const bool is_dropped = r->options->ignore_backup_auth || service_auth_status(r->node).is_on;
-    if (is_dropped) {
-        message = "";
-        if (node_set_backup_auth(r->node, AUTH_MODE_NONE, &why) != 0)
-            log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
-                        why.text);
-    }
-    if (auth_mode_of_options(r->options) != AUTH_MODE_NONE)
+    if (node_set_required_auth(r->node, mode, &why) != 0)
+        log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
+                    why.text);
+    if (mode != AUTH_MODE_UNKNOWN || auth_mode_of_options(r->options) != AUTH_MODE_NONE)
         message = "";
     warn_once(r, CONDITION_RESTORED_WITHOUT_AUTH, message);
 }
@@ -367,7 +363,7 @@ static void follow_peer_names(struct run *r)
 void run_report_opening(struct run *r)
 {
     security_files_report(&r->files, r->node);
-    follow_backup_auth(r);
+    follow_required_auth(r);
     r->resets_due_ms = 0;
     report_resets(r);
     report_force_flag(r);
@@ -380,7 +376,7 @@ void run_report_changes(struct run *r)
     report_ready(r);
     report_contact(r);
     run_report_admission(r);
-    follow_backup_auth(r);
+    follow_required_auth(r);
     report_administrators(r);
     node_set_condition(r->node, CONDITION_USERS_INACTIVE, users_lockout(r->files.users).text);
     report_memory(r);

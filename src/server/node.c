@@ -567,16 +567,16 @@ enum err node_joined(struct node *n, uint64_t cluster, raft_index index, struct 
     return 0;
 }
 
-enum err node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why)
+enum err node_set_required_auth(struct node *n, enum auth_mode mode, struct why *why)
 {
     struct identity identity = *datadir_identity(n->datadir);
     struct shared *s = node_lock(n);
 
-    s->self.backup_auth = mode;
-    node_unlock(n, &s);
-    if (identity.backup_auth == mode)
+    s->self.required_auth = mode;
+    node_unlock_unchanged(n, &s); /* no thread waits for this */
+    if (identity.required_auth == mode)
         return 0;
-    identity.backup_auth = mode;
+    identity.required_auth = mode;
     return datadir_save(n->datadir, &identity, why);
 }
 

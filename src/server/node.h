@@ -208,10 +208,9 @@ enum err node_bootstrap(const struct options *o, const char *absent, struct data
 /* Records on disk that `cluster` has accepted this server with the configuration entry `index`, and
  * then connects to the cluster's members. */
 enum err node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
-/* A cluster that was restored from a backup must require the kind of client credentials that the
- * backup's cluster required. This function saves that requirement, `mode`, in the data directory.
- * Servers that join through this server inherit the requirement. */
-enum err node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why);
+/* Saves the kind of client credentials that later starts must require in the data directory, unless
+ * it is there already. Servers that join through this server must require them too. */
+enum err node_set_required_auth(struct node *n, enum auth_mode mode, struct why *why);
 
 /* Sets the cluster secret (-secret) for new peer connections. Existing connections stay open. Call
  * it only for a node that was opened with a secret. */

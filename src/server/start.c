@@ -228,7 +228,7 @@ enum err shared_recover(struct shared *s, const struct options *o, const struct 
     s->self.cluster = self->cluster;
     s->self.joined = self->joined;
     s->self.is_restored = self->is_restored;
-    s->self.backup_auth = self->backup_auth;
+    s->self.required_auth = self->required_auth;
     s->self.bootstrap_size = self->bootstrap_size;
     s->self.is_taking_over = self->is_taking_over;
     s->self.has_users_file = o->users != NULL;

@@ -51,10 +51,10 @@ struct identity {
      * `removed` is set as well, because earlier releases check only that field. */
     bool is_old_copy;
     bool is_restored; /* true if a restore or an import founded the cluster with this member */
-    /* The authentication mode of the backup from which the cluster was restored. The member refuses
-     * to start with options that require weaker credentials. The field is AUTH_MODE_NONE once that
-     * requirement has been dropped. */
-    enum auth_mode backup_auth;
+    /* The authentication mode with which this member has run, or that of the backup from which it
+     * was restored. The member refuses to start with options that require weaker credentials. The
+     * field is AUTH_MODE_NONE while the store enables authentication. */
+    enum auth_mode required_auth;
     /* True if this member was started empty at an address where another cluster still expects one
      * of its own members. A fenced member serves no keys (server/state/split_brain.h). */
     bool is_fenced;

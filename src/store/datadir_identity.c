@@ -29,8 +29,8 @@ static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identit
 
     if (i->bootstrap_size != 0)
         snprintf(bootstrap, sizeof bootstrap, "bootstrap-size=%u\n", i->bootstrap_size);
-    if (i->backup_auth != AUTH_MODE_NONE)
-        snprintf(auth, sizeof auth, "backup-auth=%s\n", auth_mode_name(i->backup_auth));
+    if (i->required_auth != AUTH_MODE_NONE)
+        snprintf(auth, sizeof auth, "backup-auth=%s\n", auth_mode_name(i->required_auth));
     return (size_t)snprintf(text, DATADIR_IDENTITY_MAX,
                             "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
                             "\nremoved=%d\nwipe=%d\n%s%s%s%s%s%s%s%s",
@@ -69,7 +69,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     i->removed = *after(text, "\nremoved=") == '1';
     i->is_old_copy = *after(text, "\nold-copy=") == '1';
     i->is_restored = *after(text, "\nrestored=") == '1';
-    i->backup_auth = *auth != '\0' ? auth_mode_of_name(view_of(auth, strcspn(auth, "\n"))) : AUTH_MODE_NONE;
+    i->required_auth = *auth != '\0' ? auth_mode_of_name(view_of(auth, strcspn(auth, "\n"))) : AUTH_MODE_NONE;
     i->is_fenced = *after(text, "\nfenced=") == '1';
     i->bootstrap_size = (unsigned)strtoul(after(text, "\nbootstrap-size="), NULL, 10);
     i->has_seen_cluster = *after(text, "\nseen-cluster=") == '1';
@@ -286,7 +286,7 @@ enum err datadir_record_recovery(struct datadir *d, raft_index joined, struct wh
     struct identity next = {.cluster = clock_random_id(), .id = d->identity.id, .joined = joined};
 
     memcpy(next.name, d->identity.name, sizeof next.name);
-    next.backup_auth = d->identity.backup_auth;
+    next.required_auth = d->identity.required_auth;
     next.has_etcd_data = d->identity.has_etcd_data;
     return save_member(d, &next, why);
 }

@@ -31,6 +31,11 @@ struct auth_status service_auth_status(struct node *n)
     return (struct auth_status){.is_known = true, .revision = fake_of(n)->has_had_users ? 2 : 1};
 }
 
+enum auth_mode service_auth_mode(struct node *)
+{
+    return AUTH_MODE_NONE;
+}
+
 bool service_auth_get(struct node *, enum auth_kind, struct view, struct bytes *, struct auth_record *)
 {
     return false;

@@ -846,7 +846,7 @@ static void receive_upload(struct node *n, struct reader *backup, struct service
     fake_free(fresh);
 }
 
-void service_upload(struct node *n, struct origin, struct reader *backup, struct service_result *r)
+void service_upload(struct node *n, struct origin, struct reader *backup, enum upload_auth, struct service_result *r)
 {
     bool begun = begin(n, r);
 

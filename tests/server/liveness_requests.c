@@ -379,7 +379,7 @@ static enum service_code restore_backup(void)
         dump_encode_record(&e, &(struct record){.key = key_of(i, 'a'), .value = value(), .revision = 1});
     dump_encode_end(&e);
     in = reader_of_view(bytes_view(&backup));
-    service_upload(find_leader()->node, (struct origin){}, in, &result);
+    service_upload(find_leader()->node, (struct origin){}, in, UPLOAD_KEEPS_AUTH, &result);
     reader_free(in);
     bytes_clear(&backup);
     return result.code;

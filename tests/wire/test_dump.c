@@ -1,6 +1,7 @@
 #include "wire/dump.h"
 
 #include <openssl/sha.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "base/options.h"
 #include "wire/content.h"
 #include "wire/snapshot_transfer.h"
 
@@ -423,10 +425,36 @@ START_TEST(a_response_to_a_chunk_arrives_as_it_was_sent)
 }
 END_TEST
 
+/* raftd-security(7), Giving up authentication. */
+START_TEST(only_an_explicit_act_lowers_the_recorded_auth_mode)
+{
+    static const struct options none = {}, users = {.users = "f"}, ca = {.tls_client_ca = "f"};
+    static const struct options etcd_ca = {.tls_client_ca = "f", .tls_policy.needs_certificate = true};
+    static const struct options etcd_users = {.users = "f", .tls_client_ca = "f", .tls_policy.needs_certificate = true};
+    static const struct options ignoring = {.ignore_backup_auth = true};
+    static const struct options ignoring_ca = {.tls_client_ca = "f", .ignore_backup_auth = true};
+    static const struct {
+        enum auth_mode before;
+        const struct options *options;
+        enum auth_mode after;
+    } rows[] = {
+        {AUTH_MODE_NONE, &none, AUTH_MODE_NONE},           {AUTH_MODE_NONE, &ca, AUTH_MODE_CERTIFICATES},
+        {AUTH_MODE_NONE, &etcd_ca, AUTH_MODE_NONE},        {AUTH_MODE_NONE, &etcd_users, AUTH_MODE_USERS},
+        {AUTH_MODE_CERTIFICATES, &users, AUTH_MODE_USERS}, {AUTH_MODE_CERTIFICATES, &etcd_ca, AUTH_MODE_CERTIFICATES},
+        {AUTH_MODE_USERS, &none, AUTH_MODE_USERS},         {AUTH_MODE_USERS, &ca, AUTH_MODE_USERS},
+        {AUTH_MODE_USERS, &ignoring, AUTH_MODE_NONE},      {AUTH_MODE_USERS, &ignoring_ca, AUTH_MODE_CERTIFICATES},
+        {AUTH_MODE_UNKNOWN, &none, AUTH_MODE_UNKNOWN},     {AUTH_MODE_UNKNOWN, &users, AUTH_MODE_USERS},
+    };
+
+    for (size_t i = 0; i < countof(rows); i++)
+        ck_assert_msg(auth_mode_to_record(rows[i].before, rows[i].options) == rows[i].after, "row %zu", i);
+}
+END_TEST
+
 TEST_MAIN("dump", decoding_gives_back_what_was_encoded_in_pieces_of_any_size, a_truncated_dump_is_never_complete,
           every_flipped_bit_is_found, order_and_limits_are_checked,
           the_start_of_a_time_to_live_is_hashed_and_not_after_the_counter, staged_records_follow_in_their_own_order,
           the_authentication_mode_survives_each_format, errors_have_an_offset, another_format_is_not_called_corruption,
           a_backup_of_any_size_may_be_sealed_but_no_snapshot, nothing_but_a_whole_seal_may_follow_a_backup,
           a_chunk_arrives_as_it_was_sent, a_chunk_does_not_reach_beyond_its_dump,
-          a_response_to_a_chunk_arrives_as_it_was_sent)
+          a_response_to_a_chunk_arrives_as_it_was_sent, only_an_explicit_act_lowers_the_recorded_auth_mode)

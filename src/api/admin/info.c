@@ -21,6 +21,7 @@
 #include "base/advice.h"
 #include "base/check.h"
 #include "base/timestamp.h"
+#include "server/service/service_auth.h"
 
 static json_t *history_of(const struct service_status *s)
 {
@@ -138,6 +139,9 @@ void api_info_status(struct exchange *x)
     json_add_number(object, "log_first", s.log_first);
     json_add_number(object, "log_last", s.log_last);
     json_add_number(object, "keys", s.keys);
+    json_add_text(
+        object, "auth",
+        auth_mode_name(service_auth_is_known(x->api->node) ? service_auth_mode(x->api->node) : AUTH_MODE_UNKNOWN));
     json_add_number(object, "store_used", s.store_used);
     json_add_number(object, "store_file", s.store_file);
     json_add_number(object, "store_max", s.store_max);

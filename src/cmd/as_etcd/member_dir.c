@@ -181,11 +181,11 @@ enum err member_dir_refuse(const struct member_dir *m, enum start_action refusal
     struct why cause = {};
 
     if (refusal == START_REFUSE_MISSING_DATA)
-        why_printf(
-            &cause,
-            "%.60s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
-            "directory; to give up its keys and users, delete %.60s%s; if its cluster still runs, add the member again with a new --data-dir",
-            top, top, to_reset);
+        why_printf(&cause,
+                   "%.60s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
+                   "directory; to give up its keys and users, delete %.60s%s; if its cluster still runs, add the "
+                   "member again with a new --data-dir",
+                   top, top, to_reset);
     else if (refusal == START_REFUSE_FOREIGN_MARKER)
         why_printf(&cause, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
     else

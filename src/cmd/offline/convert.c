@@ -29,6 +29,7 @@
 struct conversion {
     const char *source, *target;
     const char *password_file, *users_file; /* NULL: not given */
+    bool ignores_auth;
     /* The target's name until it is complete, and the prefix of temporary files. */
     struct path draft;
     struct bytes root_password; /* a bcrypt hash, or empty */
@@ -167,6 +168,19 @@ static enum err read_source(struct conversion *c, struct why *why)
     if (c->of_etcd != NULL)
         (void)etcd_file_finish(c->of_etcd);
     return err;
+}
+
+/* etcd's files cannot require client certificates; only its flags do. */
+static enum err check_auth(const struct conversion *c, struct why *why)
+{
+    const struct export_auth_info *auth = &export_info(c->export)->auth;
+
+    if (c->ignores_auth || auth->is_enabled || !auth_mode_needs_credentials(auth->mode))
+        return 0;
+    return why_set(why, ERR_REFUSED,
+                   "the cluster required client certificates, which a snapshot cannot require: enable authentication "
+                   "with -users FILE or -root-password FILE, or convert with -ignore-backup-auth and start etcd with "
+                   "--client-cert-auth");
 }
 
 /* ---- the target ---- */
@@ -322,6 +336,9 @@ static enum err convert(struct conversion *c, struct why *why)
     err = read_source(c, &cause);
     if (err != 0)
         return why_set(why, err, "%.150s: %s", c->source, cause.text);
+    err = check_auth(c, why);
+    if (err != 0)
+        return err;
     return write_target(c, why);
 }
 
@@ -337,7 +354,9 @@ int convert_main(int argc, char **argv)
                  "input) or from the DATADIR of a stopped server, which it does not change.",
         .options = {{"users", "FILE", "enable authentication, and include the users of this file", NULL, &c.users_file},
                     {"root-password", "FILE", "enable authentication, with this password for root", NULL,
-                     &c.password_file}},
+                     &c.password_file},
+                    {"ignore-backup-auth", NULL, "convert data that only client certificates protected",
+                     &c.ignores_auth, NULL}},
         .operands = {"BACKUP or DATADIR", "FILE"},
     };
     const int status = subcommand_parse(&command, argc, argv, arguments);

@@ -27,10 +27,11 @@ static enum err apply_log(struct kv_store *kv, struct log_store *log, struct why
     return log_apply(&(struct log_apply){.log = log, .kv = kv, .last = state.last}, &position, why);
 }
 
-/* A data directory does not record whether its member had -users or -tls-client-ca. */
+/* Up to release 0.9.0, a data directory does not record whether its member had -users or
+ * -tls-client-ca, so the absence of a mode proves nothing. */
 static enum err write_backup(const struct identity *i, struct kv_store *kv, struct dump_file *file, struct why *why)
 {
-    const enum auth_mode mode = auth_mode_needs_credentials(i->backup_auth) ? i->backup_auth : AUTH_MODE_UNKNOWN;
+    const enum auth_mode mode = auth_mode_needs_credentials(i->required_auth) ? i->required_auth : AUTH_MODE_UNKNOWN;
     struct dump_id id;
     const enum err err = kv_store_backup(kv, i->cluster, BACKUP_WITH_USERS, mode, file, NULL, &id);
 

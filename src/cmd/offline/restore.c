@@ -88,7 +88,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->identity.is_restored = true;
     /* Enabled authentication is restored with the store, and needs no option. */
     if (!r->order->ignores_auth && !r->backup->header.metadata.auth.is_on)
-        r->identity.backup_auth = dump_auth_mode(&r->backup->header);
+        r->identity.required_auth = dump_auth_mode(&r->backup->header);
     r->position.applied =
         (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;
@@ -195,7 +195,7 @@ static void print_users(const struct restoration *r)
 {
     const struct reader *backup = r->backup;
     const struct auth_metadata *auth = &backup->header.metadata.auth;
-    const bool needs_option = auth_mode_needs_credentials(r->identity.backup_auth);
+    const bool needs_option = auth_mode_needs_credentials(r->identity.required_auth);
 
     if (auth_metadata_is_used(auth) && needs_option) /* print_next_step names it */
         printf("Imported: %s.\n", auth_census_in_words(&backup->census).text);
@@ -210,7 +210,7 @@ static void print_users(const struct restoration *r)
 
 static void print_next_step(const struct restoration *r)
 {
-    const enum auth_mode mode = r->identity.backup_auth;
+    const enum auth_mode mode = r->identity.required_auth;
     char option[64] = "";
 
     if (mode == AUTH_MODE_UNKNOWN)

@@ -142,7 +142,7 @@ static const struct option options[] = {
     {RAFTD, KIND_TEXT, "cors", AT(cors), "ORIGIN[,...]",
      .text = "allow requests from web pages of these origins, such as https://app.example.com"},
     {ALL, KIND_FLAG, "ignore-backup-auth", AT(ignore_backup_auth),
-     .text = "run a restored cluster without the authentication that its backup requires"},
+     .text = "give up the authentication that the data or its backup has required"},
     {ALL, KIND_NUMBER, "threads", AT(threads), "N", 2, 4096, 64,
      .text = "maximum number of concurrent blocking requests"},
     {ALL, KIND_TIME, "idle-timeout", AT(idle_timeout_ms), "MS", 1000, 86400000, HTTP_KEEP_ALIVE_MS,

@@ -92,7 +92,7 @@ struct start_member {
     bool was_forced; /* true if it was last started with the flag, or has been set aside since */
     bool is_restored_alone;
     bool has_no_writes; /* true if it is fenced, and its log shows that no client has written */
-    bool lacks_auth;    /* true if its backup needs credentials, and the options need fewer */
+    bool lacks_auth;    /* true if its data has required credentials, and the options need fewer */
 };
 
 struct start_request {

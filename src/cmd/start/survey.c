@@ -135,7 +135,7 @@ static struct start_member member_of(const struct start_survey *s, const struct 
 {
     struct start_member member = s->member;
 
-    member.lacks_auth = auth_mode_check(s->identity.backup_auth, o, NULL) != 0;
+    member.lacks_auth = auth_mode_check(s->identity.required_auth, o, NULL) != 0;
     return member;
 }
 
@@ -199,7 +199,7 @@ enum err start_survey_explain(const struct start_survey *s, const struct options
     case START_REFUSE_REMOVED:
         return refuse_removed(o, i, text);
     case START_REFUSE_NO_AUTH:
-        return auth_mode_check(i->backup_auth, o, text);
+        return auth_mode_check(i->required_auth, o, text);
     case START_RESUME:
         if (p.forces)
             return why_set(text, 0, "forces a new cluster, with %s as its only member", i->name);

@@ -59,6 +59,8 @@ OPTION(OPTION_SPLAY, KIND_DELAY, splay_ms, "splay", "TIME", .text = "delay each 
        .stage = STAGE_BEFORE_CLIENT)
 OPTION(OPTION_PRUNE, KIND_FLAG, prune, "prune", .text = "delete the keys or files that the source lacks")
 OPTION(OPTION_MISSING, KIND_FLAG, missing, "missing", .text = "restore only the keys that do not exist")
+OPTION(OPTION_IGNORE_BACKUP_AUTH, KIND_FLAG, ignore_backup_auth, "ignore-backup-auth",
+       .text = "restore into a cluster with weaker authentication")
 OPTION(OPTION_IN_PARTS, KIND_FLAG, in_parts, "in-parts", .text = "split a change that is too large for one transaction",
        .keeps_abbreviations = true)
 OPTION(OPTION_TTL, KIND_TIME, ttl_ms, "ttl", "TIME", .text = "the TTL of the key, or the certificate lifetime",

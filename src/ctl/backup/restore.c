@@ -41,7 +41,8 @@ static void explain_users(const struct backup_file *file, const char *path)
 struct content {
     uint64_t cluster; /* 0: a backup from another tool does not name it */
     uint64_t keys;
-    bool has_users; /* of a backup */
+    bool has_users;      /* of a backup */
+    enum auth_mode auth; /* of the store; releases up to 0.9.0 do not report it */
 };
 
 static struct content content_of_status(const struct client *client)
@@ -49,7 +50,20 @@ static struct content content_of_status(const struct client *client)
     json_auto_t *status = fields_parse(&client->body);
 
     return (struct content){.cluster = (uint64_t)field_number(status, "cluster"),
-                            .keys = (uint64_t)field_number(status, "keys")};
+                            .keys = (uint64_t)field_number(status, "keys"),
+                            .auth = auth_mode_of_name(field_view(status, "auth"))};
+}
+
+/* The server checks only a whole backup, and only after the upload. */
+static void check_auth(const struct arguments *args, const struct backup_file *file, struct content present)
+{
+    if (args->ignore_backup_auth || !auth_mode_is_weaker(present.auth, file->auth))
+        return;
+    output_flush();
+    errx(EXIT_REFUSED,
+         "nothing was changed, because the backup's cluster required authentication by %s, and this one does not: "
+         "enable it first (see raftd-security(7)), or add -ignore-backup-auth",
+         auth_mode_name(file->auth));
 }
 
 static struct content ask_for_present(struct client *client)
@@ -80,11 +94,13 @@ static void print_plan(const struct arguments *args, struct content backup, stru
 }
 
 /* The id binds the restore to the cluster that was shown, whichever server gets it. */
-static void send_backup(struct client *client, const struct spool *file, uint64_t cluster)
+static void send_backup(struct ctl *ctl, const struct spool *file, uint64_t cluster)
 {
+    struct client *client = &ctl->client;
+    const char *path = ctl->args.ignore_backup_auth ? "/backup?ignore-backup-auth=1" : "/backup";
     struct progress progress = {.label = "sending", .unit = PROGRESS_BYTES};
     struct request r = {
-        .http = {.method = "PUT", .path = "/backup", .body = file->content, .progress = &progress},
+        .http = {.method = "PUT", .path = path, .body = file->content, .progress = &progress},
         .at_most_once = true,
         .response_ms = RESTORE_RESPONSE_MIN_MS + file->content.size / RESTORE_SLOWEST_BYTES_A_MS,
     };
@@ -115,8 +131,9 @@ int run_restore(struct ctl *ctl)
         warnx("the backup is empty: it has no keys. If a reinstalled cluster made it, choose an older backup");
     if (present.keys == 0 && present.cluster != backup.cluster)
         explain_users(&file, ctl->args.operands[0]);
+    check_auth(&ctl->args, &file, present);
     confirm_or_exit(&ctl->args, "Restore");
-    send_backup(&ctl->client, &file.spool, present.cluster);
+    send_backup(ctl, &file.spool, present.cluster);
     backup_file_close(&file);
     if (ctl->args.json)
         output_write(&ctl->client.body);
@@ -139,12 +156,12 @@ static struct content try_for_present(struct client *client)
 
     if (outcome == OUTCOME_NOT_APPLIED)
         client_exit(client, outcome);
-    return outcome == OUTCOME_DONE ? content_of_status(client) : (struct content){};
+    return outcome == OUTCOME_DONE ? content_of_status(client) : (struct content){.auth = AUTH_MODE_UNKNOWN};
 }
 
-static void describe_backup(struct ctl *ctl, const struct backup_file *file, const struct operand *prefix)
+static void describe_backup(struct ctl *ctl, const struct backup_file *file, const struct operand *prefix,
+                            struct content present)
 {
-    const struct content present = try_for_present(&ctl->client);
     const bool is_foreign = present.cluster != 0 && file->cluster != 0 && present.cluster != file->cluster;
 
     printf("The backup has %s", output_keys(file->keys_of_prefix).text);
@@ -175,8 +192,10 @@ int run_restore_part(struct ctl *ctl)
     if (file.keys_of_prefix == 0) /* it would only delete, and is probably the wrong backup */
         errx(EXIT_UNMET, "nothing was changed: %s has no such keys; raftctl ls -from FILE lists its keys",
              file.spool.name);
+    const struct content present = try_for_present(&ctl->client);
     if (!ctl->args.json)
-        describe_backup(ctl, &file, &prefix);
+        describe_backup(ctl, &file, &prefix, present);
+    check_auth(&ctl->args, &file, present);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
                                                 .source = file.spool.name,
                                                 .question = "Restore",

@@ -121,6 +121,7 @@ static void check(struct backup_file *f, enum backup_use use)
         f->revision = backup->header.position.index;
     f->keys = backup->keys;
     f->has_users = auth_metadata_is_used(&backup->header.metadata.auth);
+    f->auth = dump_auth_mode(&backup->header);
     reader_free(backup);
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "ctl/io/spool.h"
+#include "wire/auth/auth.h"
 #include "wire/reader.h"
 #include "wire/record.h"
 
@@ -18,6 +19,7 @@ struct backup_file {
     uint64_t keys, keys_of_prefix;
     /* True if the backup has users, roles or rate limits, or enables authentication. */
     bool has_users;
+    enum auth_mode auth; /* the credentials that its cluster required */
 
     struct view prefix;
     struct bytes leases;   /* the IDs and TTLs of the leases, sorted */

@@ -35,7 +35,7 @@ static const char *json_text(json_t *root, const char *name)
     return text != NULL ? text : "";
 }
 
-static enum auth_mode backup_auth_of(json_t *response)
+static enum auth_mode required_auth_of(json_t *response)
 {
     const enum auth_mode mode = auth_mode_of_name(view_of_text(json_text(response, "backup_auth")));
 
@@ -133,9 +133,9 @@ static void report_etcd(const struct join_request *j, const struct join_self *fo
 }
 
 /* The cluster of a release before the predecessor would add this server, which could never link to
- * its members. A restored one would add it whatever its authentication is. A server that does not
- * say who it is gets the request all the same, except with peer TLS, where *to is changed to
- * its peer port. */
+ * its members. Any cluster would add it whatever its authentication is. A server that does not say
+ * who it is gets the request all the same, except with peer TLS, where *to is changed to its peer
+ * port. */
 static enum err check_cluster(const struct join_request *j, struct address *to, raft_time until, struct why *why)
 {
     struct join_self member;
@@ -150,7 +150,7 @@ static enum err check_cluster(const struct join_request *j, struct address *to, 
     if (peer_tls_is_enabled())
         *to = member.at;
     if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
-        return auth_mode_check(member.backup_auth, j->options, why);
+        return auth_mode_check(member.required_auth, j->options, why);
     return why_set(why, ERR_REFUSED,
                    "%s runs a release before 0.6.0, whose cluster this version cannot join: upgrade its members first",
                    address_format(to, at, sizeof at));
@@ -230,12 +230,12 @@ static enum err attempt(const struct join_request *j, struct address to, raft_ti
     *out = (struct identity){.cluster = json_number(response, "cluster"),
                              .id = json_number(response, "id"),
                              .joined = json_number(response, "index"),
-                             .backup_auth = backup_auth_of(response),
+                             .required_auth = required_auth_of(response),
                              .has_etcd_data = json_is_true(json_object_get(response, "etcd_data"))};
     if (out->id == 0 || out->id >= MEMBER_ID_LIMIT)
         out->id = j->id;
     if (out->cluster != 0 && out->joined != 0) /* check_cluster may have had no response */
-        return auth_mode_check(out->backup_auth, j->options, why);
+        return auth_mode_check(out->required_auth, j->options, why);
     if (status < 0)
         return status;
     if (json_is_true(json_object_get(response, "waits")))
@@ -380,7 +380,7 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
         (struct join_self){.cluster = json_number(response, "cluster"), .id = json_number(response, "id"), .at = c.to};
     out->cluster_token = json_number(response, "cluster_token");
     out->protocol = json_number(response, "protocol");
-    out->backup_auth = backup_auth_of(response);
+    out->required_auth = required_auth_of(response);
     out->refuses = json_is_false(json_object_get(response, "pristine"));
     if (member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
@@ -437,9 +437,9 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
             why_printf(why, "the server at %s is %s, not %s", address_format(&self.at, at, sizeof at), self.name, name);
         return 0;
     }
-    request =
-        json_pack("{s:I, s:s, s:b, s:I, s:s}", "cluster", (json_int_t)i->cluster, "leader", i->leader, "learner",
-                  (int)i->learner, "replaces", (json_int_t)i->replaces, "backup_auth", auth_mode_name(i->backup_auth));
+    request = json_pack("{s:I, s:s, s:b, s:I, s:s}", "cluster", (json_int_t)i->cluster, "leader", i->leader, "learner",
+                        (int)i->learner, "replaces", (json_int_t)i->replaces, "backup_auth",
+                        auth_mode_name(i->required_auth));
     CHECK(request != NULL);
     response = call(&(struct http_call){"POST", "/cluster/invitation", to, secret, until}, request, &status, why);
     return json_number(response, "id");
@@ -563,6 +563,7 @@ static bool poll_once(const struct join_request *j, struct join_poll *out, struc
         if (join_next_target(&rest, &target) == 0)
             ask_one(j, target, &roll, &one, &response);
         out->is_taken = one.cluster != 0;
+        out->required_auth = MAX(out->required_auth, one.required_auth);
         if (one.is_silent)
             add_absent(out, &target);
         if (one.free)
@@ -597,6 +598,8 @@ enum err join_poll_others(const struct join_request *j, unsigned quorum, struct 
         const bool is_first = o->id == 1;
         const bool may_bootstrap = is_first && all_agree && out->present >= quorum;
 
+        if (auth_mode_check(out->required_auth, o, why) != 0)
+            return ERR_REFUSED;
         if (out->is_taken)
             return 0;
         if (may_bootstrap && out->absent[0] == '\0')

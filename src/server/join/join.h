@@ -38,12 +38,14 @@ struct join_poll {
     bool is_taken;    /* true if a target belongs to a cluster; the other fields are then unused */
     unsigned present; /* the number of servers that are in no cluster, including this one */
     char absent[RAFT_MEMBERS_MAX * ADDRESS_MAX]; /* the silent targets: HOST:PORT[,...] */
+    enum auth_mode required_auth;                /* the strongest mode that a target requires */
 };
 /* Finds out whether the cluster already exists, when servers with the same -cluster list start for
  * the first time. It polls the targets, and returns 0 as soon as one of them is a member of a
  * cluster. For the first member, it also returns 0 once all servers are present, or `quorum` of
  * them have been for JOIN_ABSENT_MS. Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case
- * *why names a missing member. Call it without the mutex. */
+ * *why names a missing member. Fails with ERR_REFUSED if a target requires stronger credentials of
+ * its clients than this server. Call it without the mutex. */
 enum err join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why);
 
 /* Polls the targets until it finds a member of `cluster` other than this server. Fails with
@@ -55,7 +57,7 @@ enum err join_await_member(const struct join_request *j, uint64_t cluster);
  * targets are malformed, ERR_REFUSED if the cluster has rejected this server permanently,
  * ERR_TIMEOUT or ERR_STOPPED; *why is then a message for the operator. With -rejoin, the
  * timeout restarts whenever a leader tells this server to wait. Call it without the mutex. *out has
- * `backup_auth` and the fields for datadir_record_join; a claim gives the server another ID. */
+ * the fields for datadir_record_join; a claim gives the server another ID. */
 enum err join_run(const struct join_request *j, struct identity *out, struct why *why);
 
 /* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
@@ -81,7 +83,7 @@ struct join_self {
     bool is_etcd;   /* true if the server is etcd; `id` is then 0 */
     /* True if the server has a leader. Releases before 0.6.0 do not report this. */
     bool is_serving;
-    enum auth_mode backup_auth;
+    enum auth_mode required_auth;
 };
 enum join_port { JOIN_PEER_PORT, JOIN_ANY_PORT };
 void join_identify(struct address to, enum join_port port, raft_time until, const char *forming, struct join_self *out,

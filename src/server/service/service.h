@@ -329,11 +329,13 @@ void service_scheduled_progress(struct node *n, uint64_t id, struct backup_reque
  * SERVICE_DEADLINE_MS. Writes that are acknowledged in the meantime are overwritten.
  *
  * The errors are those of service_write. CONFLICT means that this member is restoring another
- * backup. INVALID means that the backup could not be read or is not valid, and backup->err has the
- * cause. After UNKNOWN the restore may still take effect; after any other error nothing has
- * changed. */
+ * backup, or that the backup's authentication mode is stronger than this member's. INVALID means
+ * that the backup could not be read or is not valid, and backup->err has the cause. After UNKNOWN
+ * the restore may still take effect; after any other error nothing has changed. */
 struct reader;
-void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r);
+enum upload_auth { UPLOAD_KEEPS_AUTH, UPLOAD_IGNORES_AUTH };
+void service_upload(struct node *n, struct origin origin, struct reader *backup, enum upload_auth auth,
+                    struct service_result *r);
 /* Returns the size above which a backup is rejected, which is -max-db-size. */
 uint64_t service_upload_limit(struct node *n);
 
@@ -429,10 +431,8 @@ struct service_invitation {
     char leader[ADDRESS_MAX];
     bool learner;
     uint64_t replaces; /* the member that this server replaces, or 0 */
-    /* If `cluster` was restored from a backup, the kind of client credentials that the backed-up
-     * cluster required. The members of `cluster` must not require weaker ones. The invited server
-     * inherits this requirement. */
-    enum auth_mode backup_auth;
+    /* The kind of client credentials that the invited server must require. */
+    enum auth_mode required_auth;
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 
@@ -467,9 +467,8 @@ struct service_status {
     uint64_t disk_free, disk_size; /* for the file system of DATADIR; the size is 0 if unknown */
     /* The value of `store_used` at which writes that set keys are rejected. */
     uint64_t store_quota;
-    /* The kind of client credentials that the original cluster required, if this cluster was
-     * restored from a backup. This cluster must not require weaker ones. */
-    enum auth_mode backup_auth;
+    /* The kind of client credentials that a server must require in order to join. */
+    enum auth_mode required_auth;
     bool has_etcd_data; /* true if the cluster's data was imported from etcd */
     /* The extent and size of the history, which `store_used` does not include. `compact_revision`
      * is 0 while there is no history. `compact_time_ms` is 0 if the history reaches back to the

@@ -11,6 +11,11 @@ struct auth_status service_auth_status(struct node *n)
     return auth_mirror_status(n->shared.auth);
 }
 
+enum auth_mode service_auth_mode(struct node *n)
+{
+    return service_auth_status(n).is_on ? AUTH_MODE_USERS : auth_mode_of_options(&n->options);
+}
+
 bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, struct bytes *buffer,
                       struct auth_record *out)
 {

@@ -21,6 +21,8 @@ struct node;
 struct service_call;
 
 struct auth_status service_auth_status(struct node *n);
+/* Returns the credentials that this member requires, by its store or by its options. */
+enum auth_mode service_auth_mode(struct node *n);
 /* Replaces the content of *buffer with a copy of the record, and points the views in *out into that
  * copy. `name` may be any string. Returns false if there is no such record. */
 bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, struct bytes *buffer,

@@ -42,7 +42,7 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
     const raft_id id = s->self.id;
     const bool names_leader = i->leader[0] != '\0' && member_address_valid(i->leader);
     struct why why = {};
-    const bool lacks_auth = auth_mode_check(i->backup_auth, &n->options, &why) != 0;
+    const bool lacks_auth = auth_mode_check(i->required_auth, &n->options, &why) != 0;
     bool stopped = false, pristine = false;
 
     if (names_leader && !lacks_auth)

@@ -116,7 +116,7 @@ bool service_json_invitation(const json_t *object, struct service_invitation *ou
 {
     const json_t *auth = json_object_get(object, "backup_auth");
 
-    out->backup_auth = auth_mode_of_name(view_of(json_string_value(auth), json_string_length(auth)));
+    out->required_auth = auth_mode_of_name(view_of(json_string_value(auth), json_string_length(auth)));
     out->learner = json_is_true(json_object_get(object, "learner"));
     if (!take_id(object, "cluster", &out->cluster, why) || !take_address(object, "leader", 0, out->leader, why) ||
         !take_id(object, "replaces", &out->replaces, why))
@@ -143,9 +143,9 @@ bool service_json_leader(const json_t *object, char out[MEMBER_NAME_MAX], struct
 }
 
 /* The value of "backup_auth" for a server that joins; NULL: nothing is required of it. */
-static const char *backup_auth_of(const struct service_status *status)
+static const char *required_auth_of(const struct service_status *status)
 {
-    return auth_mode_needs_credentials(status->backup_auth) ? auth_mode_name(status->backup_auth) : NULL;
+    return auth_mode_needs_credentials(status->required_auth) ? auth_mode_name(status->required_auth) : NULL;
 }
 
 json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r)
@@ -167,7 +167,7 @@ json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct
         return NULL;
     service_status(n, &status);
     return json_pack("{s:I, s:I, s:s, s:I, s:s*, s:o*}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id,
-                     "name", c->name, "index", (json_int_t)r->stamp.index, "backup_auth", backup_auth_of(&status),
+                     "name", c->name, "index", (json_int_t)r->stamp.index, "backup_auth", required_auth_of(&status),
                      "etcd_data", status.has_etcd_data ? json_true() : NULL);
 }
 
@@ -201,7 +201,7 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
     return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b, s:s*, s:o*, s:b}", "cluster", (json_int_t)status.cluster,
                      "id", (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
                      "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status), "backup_auth",
-                     backup_auth_of(&status), "cluster_token",
+                     required_auth_of(&status), "cluster_token",
                      status.cluster_token != 0 ? json_integer(status.cluster_token) : NULL, "serving",
                      (int)service_allows(n, USE_WATCH, NULL));
 }

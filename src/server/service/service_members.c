@@ -297,7 +297,7 @@ static enum service_code invite(struct attempt *a, struct service_reconfig *c, s
     enum service_code code = plan(a);
     struct why why = {};
 
-    i.backup_auth = a->s->self.backup_auth;
+    i.required_auth = a->s->self.required_auth;
     i.replaces = old != NULL ? old->id : 0;
     const bool joins_at_client_port = a->s->self.profile == PROFILE_RAFTD && !a->s->self.has_peer_tls;
     memcpy(i.leader, joins_at_client_port ? a->s->self.client : a->s->self.peer, sizeof i.leader);

@@ -24,6 +24,7 @@
 #include "base/logger.h"
 #include "etcd_files/import.h"
 #include "server/service/limits.h"
+#include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "store/disk/dump_file.h"
 #include "store/disk/limits.h"
@@ -38,6 +39,7 @@
 struct upload {
     struct node *node;
     struct origin origin;
+    enum upload_auth auth;
     struct dump_file *file;
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
     uint64_t leases;
@@ -176,6 +178,21 @@ static raft_index bump_for(const struct dump_header *h, const struct service_sta
     return above > here->index ? above : 0;
 }
 
+/* A restore keeps the cluster's authentication, so that must protect the backup's keys. */
+static bool auth_suffices(const struct upload *u, const struct dump_header *h, struct service_result *r)
+{
+    const enum auth_mode required = dump_auth_mode(h);
+
+    if (u->auth == UPLOAD_IGNORES_AUTH || !auth_mode_is_weaker(service_auth_mode(u->node), required))
+        return true;
+    r->code = SERVICE_CONFLICT;
+    snprintf(r->text, sizeof r->text,
+             "nothing was changed, because the backup's cluster required authentication by %s, and this one does not: "
+             "enable it first, or add ignore-backup-auth=1 to the query",
+             auth_mode_name(required));
+    return false;
+}
+
 /* Whether the store has the space for the file. */
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
@@ -294,10 +311,11 @@ static void put_all(struct upload *u, struct service_result *r)
     reader_free(in);
 }
 
-void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r)
+void service_upload(struct node *n, struct origin origin, struct reader *backup, enum upload_auth auth,
+                    struct service_result *r)
 {
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    struct upload u = {.node = n, .origin = origin, .part.limit = 2 * ENTRY_PAYLOAD_MAX};
+    struct upload u = {.node = n, .origin = origin, .auth = auth, .part.limit = 2 * ENTRY_PAYLOAD_MAX};
     struct shared *s = NULL;
 
     *r = (struct service_result){.code = SERVICE_OK};
@@ -305,7 +323,9 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
         if (!service_try_again(n, r->code, until))
             return;
     u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    if (receive_any_format(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.bump == 0 || put_bump(&u, r)))
+    const bool is_accepted = receive_any_format(&u, backup, r) && auth_suffices(&u, &backup->header, r) &&
+                             store_takes(&u, &backup->header, r);
+    if (is_accepted && (u.bump == 0 || put_bump(&u, r)))
         put_all(&u, r);
     atomic_store(&n->restore_percent, 0);
     bytes_clear(&u.part);

@@ -61,7 +61,7 @@ void service_status(struct node *n, struct service_status *out)
     out->store_revision = s->store.metadata.store_revision;
     out->compact_revision = s->store.metadata.compact_revision;
     out->compact_time_ms = s->store.metadata.compact_time_ms;
-    out->backup_auth = s->self.backup_auth;
+    out->required_auth = s->self.required_auth;
     out->has_etcd_data = s->self.has_etcd_data;
     out->history_bytes = s->store.metadata.kept.bytes;
     out->records_scrubbed = s->integrity.scrubbed;

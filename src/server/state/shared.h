@@ -86,7 +86,7 @@ struct shared {
         uint64_t cluster;
         raft_index joined;
         bool is_restored, is_taking_over, has_etcd_data;
-        enum auth_mode backup_auth;
+        enum auth_mode required_auth;
         unsigned bootstrap_size;
         bool has_users_file;
         bool is_imported; /* true if the data came from etcd's own directory */

@@ -35,6 +35,12 @@ bool auth_mode_needs_credentials(enum auth_mode mode)
     return mode == AUTH_MODE_CERTIFICATES || mode == AUTH_MODE_USERS;
 }
 
+/* Certificates alone do not replace users: each certificate would have all permissions. */
+bool auth_mode_is_weaker(enum auth_mode given, enum auth_mode required)
+{
+    return auth_mode_needs_credentials(required) && given < required;
+}
+
 const char *auth_mode_name(enum auth_mode mode)
 {
     static const char *const names[] = {[AUTH_MODE_NONE] = "none",
@@ -59,16 +65,27 @@ const char *auth_mode_option(enum auth_mode mode)
     return mode == AUTH_MODE_USERS ? advice("-users") : advice("-tls-client-ca");
 }
 
-/* Certificates alone do not replace users: each certificate would have all permissions. */
-enum err auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why)
+enum err auth_mode_check(enum auth_mode required, const struct options *o, struct why *why)
 {
-    if (!auth_mode_needs_credentials(of_backup) || auth_mode_of_options(o) >= of_backup || o->ignore_backup_auth)
+    if (!auth_mode_is_weaker(auth_mode_of_options(o), required) || o->ignore_backup_auth)
         return 0;
-    return why_set(
-        why, ERR_REFUSED,
-        "the cluster was restored from a backup that requires authentication: start this server with %s FILE, "
-        "or with -ignore-backup-auth to drop the requirement",
-        auth_mode_option(of_backup));
+    return why_set(why, ERR_REFUSED,
+                   "the cluster's data has required authentication: start this server with %s FILE, or with "
+                   "-ignore-backup-auth to drop the requirement",
+                   auth_mode_option(required));
+}
+
+enum auth_mode auth_mode_to_record(enum auth_mode recorded, const struct options *o)
+{
+    /* etcd starts when its flags for client certificates are removed. */
+    const bool is_by_etcd_flags = o->users == NULL && o->tls_policy.needs_certificate;
+    const enum auth_mode given = is_by_etcd_flags ? AUTH_MODE_NONE : auth_mode_of_options(o);
+
+    if (o->ignore_backup_auth)
+        return given;
+    if (given == AUTH_MODE_NONE || auth_mode_is_weaker(given, recorded))
+        return recorded;
+    return given;
 }
 
 /* ---- permissions ---- */

@@ -26,8 +26,9 @@ bool auth_is_root(struct view name);
 
 /* ---- the authentication mode: the credentials that a cluster requires of its clients ----
  *
- * The mode depends on options, which are not in the store. A backup therefore records the mode, and
- * each member of a restored cluster checks that its own options match. */
+ * The mode depends on options, which are not in the store, and which an operator can omit by
+ * mistake. So each member records it in its data directory (the required mode), a backup records it
+ * too, and the keys reach no server with a weaker mode unless -ignore-backup-auth is given. */
 
 /* The values are part of the backup format (dump_set_auth_mode). */
 enum auth_mode {
@@ -39,13 +40,18 @@ enum auth_mode {
 struct options;
 enum auth_mode auth_mode_of_options(const struct options *o);
 bool auth_mode_needs_credentials(enum auth_mode mode);
+/* Returns whether `given` admits clients that `required` refuses. An unknown mode does neither. */
+bool auth_mode_is_weaker(enum auth_mode given, enum auth_mode required);
 const char *auth_mode_name(enum auth_mode mode);
 enum auth_mode auth_mode_of_name(struct view name);
 /* Returns the name of the option that enables `mode`, which must be one that needs credentials. */
 const char *auth_mode_option(enum auth_mode mode);
-/* Checks whether a server with these options may be a member of a cluster that was restored from a
- * backup with the mode `of_backup`. Returns 0 or ERR_REFUSED. */
-enum err auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why);
+/* Checks whether a server with these options may be a member of a cluster that requires the mode.
+ * Returns 0 or ERR_REFUSED. */
+enum err auth_mode_check(enum auth_mode required, const struct options *o, struct why *why);
+/* Returns the mode that a member requires of its later starts, if it has required `recorded` so far
+ * and now runs with these options. It applies while the store's authentication is disabled. */
+enum auth_mode auth_mode_to_record(enum auth_mode recorded, const struct options *o);
 
 /* ---- permissions ---- */
 

@@ -77,7 +77,7 @@ check "but not from a page" has_status 403 "${write[@]}" "${certificate[@]}"
 check "unless the page sends a token" has_status 200 "${write[@]}" "${certificate[@]}" "${bearer[@]}"
 check "a page without credentials is asked for them" has_status 401 "${write[@]}"
 stop 2
-start 2 -cors $app -tls-cert "$dir/cert" -tls-key "$dir/key" -tls-client-ca "$dir/cert"
+start 2 -cors $app -tls-cert "$dir/cert" -tls-key "$dir/key" -tls-client-ca "$dir/cert" -ignore-backup-auth
 eventually "without users, only the certificate grants access" 10 \
     has_status 200 --cacert "$dir/cert" "${certificate[@]}" "https://localhost:$(port 2)/db/k"
 check "so a token does not let a page write" has_status 403 "${write[@]}" "${certificate[@]}" "${bearer[@]}"

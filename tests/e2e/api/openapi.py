@@ -220,7 +220,7 @@ def backups():
     call("restoreBackup", 428, body=backup)
     call("restoreBackup", 412, body=backup, if_match='"1"')
     call("restoreBackup", 400, body=[{"raftd_backup": 1}], if_match=cluster)
-    call("restoreBackup", body=backup, if_match=cluster)
+    call("restoreBackup", body=backup, if_match=cluster, ignore_backup_auth=True)
     expect(any(line.get("gone") for line in watch), "the restore does not end the watch")
 
 

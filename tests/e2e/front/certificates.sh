@@ -145,7 +145,7 @@ gets 200 '' app GET 14 /metrics
 
 # A member without the option is noticed, and passes no unauthenticated client on to the leader.
 stop 4
-start 4 -tls-cert cert.pem -secret secret
+start 4 -tls-cert cert.pem -secret secret -ignore-backup-auth
 eventually "the leader refuses what an open member forwards" 20 has_status 401 - POST 4 /v3/kv/put -d '{"key":"YQ=="}'
 eventually "and warns of that member" 10 logged "$leader" 'set -tls-client-ca on all members or on none'
 

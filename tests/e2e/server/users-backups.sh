@@ -124,7 +124,7 @@ matches "in a sound directory" 'sound.*it has 3 users' "$("$raftd" verify node.1
 run 1
 admits 1 403 401
 
-# ---- authentication by options survives a restore ----
+# ---- authentication by options survives a restart and a restore ----
 umask 077
 openssl rand -hex 32 >secret
 echo "ann admin sha256:$(printf %s "$(<ann.token)" | sha256sum | cut -c -64)" >users
@@ -151,7 +151,36 @@ gives 0 '' backup file.dump
 eventually "and one with the new options" 10 is_backed_up
 answers GET 1 "/backups/${scheduled#*/}" 200 -H "$(bearer ann)" -H 'Accept: application/x-ndjson'
 cp body scheduled.lines
-for file in "$scheduled" scheduled.lines file.dump; do
+
+# A member remembers that it has required credentials, and so do the copies of its data.
+kill9 1
+does_not_start 1 '-users FILE, or with -ignore-backup-auth'
+does_not_start 1 '-users FILE' "${with_ca[@]}"
+matches "convert knows it, too" 'authentication is enabled' "$("$raftd" convert node.1 converted.db)"
+run 1 "${with_users[@]}"
+does_not_start 2 '-users FILE' -secret secret -join "$(at 1)"
+does_not_start 2 '-users FILE' -secret secret -join "$(at 1)" -rejoin -name two
+stop 1
+run 1 -ignore-backup-auth
+gives 0 '' put app/k open
+for file in file.dump scheduled.lines converted.db; do
+    gives 2 'required authentication by users.*-ignore-backup-auth' restore -yes $file
+    look 1 /cluster
+    answers PUT 1 /backup 409 -T $file -H "If-Match: \"$(grep -oE '"cluster":[0-9]+' <<<"$body" | cut -d : -f 2)\""
+    matches "the server names the parameter" 'ignore-backup-auth=1' "$body"
+done
+gives 2 'required authentication by users' restore -yes -json -prefix app/ file.dump
+gives 0 open get app/k
+gives 0 '' restore -yes -prefix app/ -ignore-backup-auth file.dump
+gives 0 'Restored 1 key' restore -yes -ignore-backup-auth file.dump
+stop 1
+
+# The first server of a list would bootstrap a cluster that the protected servers then join.
+rm -rf node.?
+start 2 "${with_users[@]}" -cluster "$(at 1),$(at 2)"
+does_not_start 1 '-users FILE' -secret secret -cluster "$(at 1),$(at 2)"
+
+for file in "$scheduled" scheduled.lines converted.db file.dump; do
     restores "$file"
     does_not_start 1 '-users FILE'
 done
@@ -203,6 +232,13 @@ check "and no condition" lacks_condition 1 restored_without_auth
 stop 1
 start 1 "${with_ca[@]}"
 eventually "a client with a certificate takes a backup" 10 certified /backup ca.dump
+stop 1
+does_not_start 1 '-tls-client-ca FILE'
+for source in ca.dump node.1; do
+    matches "convert does not drop the certificates of $source" '-ignore-backup-auth.*--client-cert-auth.*status 1' \
+        "$("$raftd" convert $source ca.db 2>&1 || echo "status $?")"
+done
+check "unless it is told to" "$raftd" convert -ignore-backup-auth ca.dump ca.db
 restores ca.dump
 does_not_start 1 '-tls-client-ca FILE'
 start 1 "${with_ca[@]}"

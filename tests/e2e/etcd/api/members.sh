@@ -108,7 +108,7 @@ for n in 1 2; do
     matches "member $n refuses a removal that would leave no majority" 'cluster would stop; wait for the others$' \
         "$(ctl $n member remove "${ids[2]}")"
 done
-start 3 -tls-cert cert.pem -tls-key key.pem -tls-ca cert.pem -secret secret
+start 3 -tls-cert cert.pem -tls-key key.pem -tls-ca cert.pem -secret secret -ignore-backup-auth
 eventually "member 3 is back, and admits everybody" 20 is_healthy 3
 matches "it removes no member past the leader's users" 'user name is empty' \
     "$(unset ETCDCTL_USER && ctl 3 member remove "${ids[2]}")"

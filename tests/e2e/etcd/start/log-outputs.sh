@@ -64,7 +64,7 @@ eventually "only administrators see the file's name" 5 hides_path
 stop 1
 
 printf 'cut short' >partial
-launch "${urls[@]}" --log-outputs partial
+RAFTD_IGNORE_BACKUP_AUTH=1 launch "${urls[@]}" --log-outputs partial
 eventually "a file with a partial line is continued" 20 has partial "$ready_line"
 equals "on a new line" 'cut short' "$(head -1 partial)"
 stop 1
