@@ -34,8 +34,8 @@ struct account {
     bool is_admin;
     struct account_token *tokens;
     unsigned token_count;
-    /* The user's login token, which a client receives in return for the correct password, and then
-     * sends instead of the password. The token is derived from the user's record. */
+    /* The user's login token, which stands in for a verified password or a timed token. It is
+     * derived from the user's record. */
     struct account_token login;
     int64_t last_use_s;
 

@@ -63,6 +63,10 @@ static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwee
 
 /* ---- timed tokens ---- */
 
+/* Lifetime of a login on a member that is not started as etcd: a working day in the console. Use
+ * does not extend it. Afterwards the client must log in again. */
+constexpr uint64_t LOGIN_LIFETIME_MS = UINT64_C(12) * 3600 * 1000;
+
 /* Number of rows in the table of recently used tokens, and of tokens in each row. A token that is
  * evicted from a full row loses its extension, so its client may have to log in again. */
 constexpr unsigned TOKEN_USES_ROWS = 4096;

@@ -69,6 +69,26 @@ static bool decode(struct view text, struct encoded_token *out)
     return true;
 }
 
+static bool decode_authentic(const struct auth_status *status, struct view text, struct encoded_token *out)
+{
+    uint8_t mac[SHA256_DIGEST_LENGTH];
+
+    if (!status->has_login_key || !decode(text, out))
+        return false;
+    compute_mac(status, out, mac);
+    return CRYPTO_memcmp(mac, out->mac, sizeof mac) == 0;
+}
+
+bool timed_token_verify(const struct auth_status *status, struct view text, uint8_t login_hash[AUTH_TOKEN_HASH_SIZE])
+{
+    struct encoded_token token;
+
+    if (!decode_authentic(status, text, &token))
+        return false;
+    memcpy(login_hash, token.login_hash, sizeof token.login_hash);
+    return true;
+}
+
 /* Returns the entry of `id`, or else the entry in its row that expires first. */
 static struct token_use *find_use(struct token_uses *uses, uint64_t id)
 {
@@ -100,12 +120,8 @@ bool timed_token_use(const struct auth_status *status, struct token_uses *uses, 
                      uint8_t login_hash[AUTH_TOKEN_HASH_SIZE])
 {
     struct encoded_token token;
-    uint8_t mac[SHA256_DIGEST_LENGTH];
 
-    if (!status->has_login_key || !decode(text, &token))
-        return false;
-    compute_mac(status, &token, mac);
-    if (CRYPTO_memcmp(mac, token.mac, sizeof mac) != 0)
+    if (!decode_authentic(status, text, &token))
         return false;
     if (!extend_unless_expired(uses, &token, now_ms))
         return false;

@@ -36,6 +36,9 @@ struct token_uses {
 void timed_token_format(const struct auth_status *status, const struct timed_token *token, char text[TIMED_TOKEN_SIZE]);
 /* Returns whether `text` has the form of a timed token. It may still be forged or expired. */
 bool timed_token_has_form(struct view text);
+/* Returns false if `text` is not a token of this cluster. Otherwise sets `login_hash`, even if the
+ * token has expired. */
+bool timed_token_verify(const struct auth_status *status, struct view text, uint8_t login_hash[AUTH_TOKEN_HASH_SIZE]);
 /* Returns false if `text` is not a token of this cluster, or has expired. Otherwise records its
  * use, and sets `login_hash`. */
 bool timed_token_use(const struct auth_status *status, struct token_uses *uses, struct view text, uint64_t now_ms,

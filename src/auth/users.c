@@ -458,6 +458,22 @@ bool users_log_in(struct users *users, const char *login_token, struct user *u)
     return users_record_use(users, u);
 }
 
+bool users_find_expired(struct users *users, struct view credentials, struct user *out)
+{
+    struct user u = {.has_token = true, .is_untrusted = out->is_untrusted};
+    struct credentials parsed;
+
+    credentials_parse(credentials, &parsed);
+    if (!lock_if_enabled(users))
+        return false;
+    const bool is_authentic = timed_token_verify(&users->of_store.status, parsed.secret, u.token);
+    pthread_mutex_unlock(&users->lock);
+    if (!is_authentic || !users_record_use(users, &u))
+        return false;
+    *out = u;
+    return true;
+}
+
 /* A token is kept even while none counts: authentication may be enabled before the request is
  * served. */
 bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,

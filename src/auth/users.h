@@ -105,6 +105,9 @@ void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE]);
 /* Identifies a client by `credentials`, which are "Bearer TOKEN", "Basic ..." or a bare token.
  * Always sets *out. Returns false if the client has no permissions at all. */
 bool users_find(struct users *users, struct view credentials, struct user *out);
+/* Identifies a client by a timed token that may have expired, but is not revoked. Returns false,
+ * and leaves *out unchanged, for any other credentials. */
+bool users_find_expired(struct users *users, struct view credentials, struct user *out);
 /* Identifies a client by its credentials, which may be empty, or by its certificate, which is NULL
  * if it has presented none. While authentication is enabled, credentials take precedence, even if
  * they are wrong. Always sets *out. Returns false if the client has no permissions at all. */

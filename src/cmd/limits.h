@@ -182,6 +182,8 @@ constexpr unsigned ETCD_CONFIG_DEPTH_MAX = 32;
 constexpr unsigned ETCD_CONFIG_NODES_MAX = 10000;
 /* A longer --self-signed-cert-validity is reduced to this. X.509 dates end in the year 9999. */
 constexpr unsigned ETCD_SELF_SIGNED_YEARS_MAX = 1000;
+/* etcd's default lifetime of a login token, whether simple or JWT. */
+constexpr uint64_t ETCD_TOKEN_TTL_MS = 300000;
 /* Maximum lifetime of a login token: 100 years. A longer one is reduced, to avoid overflow. */
 constexpr uint64_t ETCD_TOKEN_TTL_MAX_S = UINT64_C(100) * 365 * 24 * 3600;
 /* When an installer resets a member, raftd keeps the old data in a separate directory

@@ -73,7 +73,7 @@ const askForToken = (main, failure) => new Promise(resolve => {
   setToken('');
   main.replaceChildren(el('div', 'card sign-in', el('h1', '', 'Sign in'), alert,
     passwordForm(resolve, tell), tokenForm(resolve),
-    el('p', 'soft', 'Credentials are sent only to cluster members. You stay signed in until you close this tab.')));
+    el('p', 'soft', 'Credentials are sent only to cluster members. Closing this tab signs you out.')));
   main.querySelector('input')?.focus();
 });
 

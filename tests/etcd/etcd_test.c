@@ -457,9 +457,9 @@ static void choose_messages(const char *grpc_path)
 
 void open_stream(const char *grpc_path)
 {
-    char lines[][2][120] = {{":path", ""},       {":method", "POST"},
-                            {":scheme", "http"}, {"content-type", "application/grpc"},
-                            {"hasleader", ""},   {"token", ""}};
+    char lines[][2][TIMED_TOKEN_SIZE] = {{":path", ""},       {":method", "POST"},
+                                         {":scheme", "http"}, {"content-type", "application/grpc"},
+                                         {"hasleader", ""},   {"token", ""}};
     enum { PATH_LINE = 0, LEADER_LINE = 4, TOKEN_LINE, LINES };
     nghttp2_nv fields[LINES];
     nghttp2_session_callbacks *on = NULL;

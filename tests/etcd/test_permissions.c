@@ -524,7 +524,7 @@ static void start_with_root(void)
 
 static void enable_and_log_in(void)
 {
-    static char token[2 * USERS_HASH_SIZE + 1];
+    static char token[TIMED_TOKEN_SIZE];
 
     post("auth/enable", "{}");
     expect("{}");

@@ -212,7 +212,7 @@ bool as_etcd_only_verifies_jwts(const struct as_etcd *e)
     return find_token_option(options, "pub-key=").size > 0;
 }
 
-/* Returns 0 for an invalid duration, or one without a unit. etcd ignores it for simple tokens. */
+/* Returns 0 for an invalid duration, or one without a unit. */
 static uint64_t parse_ttl_ms(struct view ttl)
 {
     char text[64];
@@ -227,8 +227,8 @@ static uint64_t parse_ttl_ms(struct view ttl)
     return ms;
 }
 
-/* etcd reads --auth-token-ttl only for simple tokens, and the option ttl only for JWTs. raftd falls
- * back on the other setting, because without either its tokens do not expire. */
+/* etcd reads --auth-token-ttl only for simple tokens, and the option ttl only for JWTs. It takes 0
+ * for its default. */
 static enum err translate_token_ttl(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *provider = flags_get(&e->flags, "auth-token");
@@ -240,13 +240,14 @@ static enum err translate_token_ttl(struct as_etcd *e, struct options *o, struct
 
     if (flags_get_number(&e->flags, "auth-token-ttl", &flag_s, why) != 0)
         return ERR_INVALID;
-    if (ttl.size > 0 && option_ms == 0)
+    if (ttl.size > 0 && !is_jwt)
+        flags_warn(&e->flags, "the ttl in --auth-token has no effect on simple tokens; use --auth-token-ttl");
+    else if (ttl.size > 0 && option_ms == 0)
         flags_warn(&e->flags, "the ttl in --auth-token has no effect; use a positive duration such as ttl=10m");
-    o->etcd.token_ttl.is_fixed = is_jwt;
-    if (option_ms != 0 && (is_jwt || flag_s == 0))
-        o->etcd.token_ttl.ms = MIN(option_ms, 1000 * ETCD_TOKEN_TTL_MAX_S);
-    else
-        o->etcd.token_ttl.ms = 1000 * MIN(flag_s, ETCD_TOKEN_TTL_MAX_S);
+
+    const uint64_t flag_ms = 1000 * MIN(flag_s, ETCD_TOKEN_TTL_MAX_S);
+    const uint64_t ms = is_jwt ? MIN(option_ms, 1000 * ETCD_TOKEN_TTL_MAX_S) : flag_ms;
+    o->etcd.token_ttl = (struct token_ttl){.ms = ms != 0 ? ms : ETCD_TOKEN_TTL_MS, .is_fixed = is_jwt};
     return 0;
 }
 

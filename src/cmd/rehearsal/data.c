@@ -97,9 +97,7 @@ static void report_users(struct rehearsal *r, const struct import_auth_info *aut
                          auth->invalid_permissions, text_plural(auth->invalid_permissions));
     if (!auth->metadata.is_on)
         return;
-    rehearsal_report(
-        r, FINDING_DIFFERENT, "clients must log in again, with the same passwords%s",
-        r->options->etcd.token_ttl.ms == 0 ? "; their new tokens do not expire unless --auth-token-ttl is set" : "");
+    rehearsal_report(r, FINDING_DIFFERENT, "clients must log in again, with the same passwords");
     if (!options_authenticate_peers(r->options))
         rehearsal_report(r, FINDING_DIFFERENT,
                          "authentication is enabled but peers are not authenticated, so members report open_peer_port; "

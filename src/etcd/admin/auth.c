@@ -29,13 +29,21 @@ static bool may_refuse_login(const struct rpc *r)
     return service_auth_is_known(r->api->node);
 }
 
+static struct token_ttl lifetime_of_login(const struct api_options *o)
+{
+    if (o->etcd.token_ttl.ms != 0)
+        return o->etcd.token_ttl;
+    return (struct token_ttl){.ms = LOGIN_LIFETIME_MS, .is_fixed = true};
+}
+
+/* A client that has sent a token as its password gets the same token back. */
 static void respond_with_token(struct rpc *r)
 {
-    const struct token_ttl ttl = r->api->options.etcd.token_ttl;
+    const struct token_ttl ttl = lifetime_of_login(&r->api->options);
     struct view token = bytes_view(&r->fetched);
     char timed[TIMED_TOKEN_SIZE];
 
-    if (ttl.ms != 0 && users_issue_timed_token(r->api->users, token, ttl, timed))
+    if (users_issue_timed_token(r->api->users, token, ttl, timed))
         token = view_of_text(timed);
     rpc_respond(r, &(struct etcd_authenticate_response){.token = token});
 }

@@ -95,7 +95,8 @@ struct rpc_method {
     bool precedes_streams;
     /* True if a valid certificate suffices even if it names no user, when started as etcd. */
     bool admits_monitors;
-    /* True for lease renewals, which are exempt from rate limits so that users keep their locks. */
+    /* True for lease renewals. They are exempt from rate limits and from the expiry of logins, so
+     * that users keep their locks. */
     bool is_renewal;
     bool is_local; /* true if the method is never forwarded to the leader */
     /* True if the stream of an unauthenticated client stays open. The handler then rejects each

@@ -52,7 +52,8 @@ matches "but no others" 'permission denied' "$(ctl --user "$pg" get a)"
 equals "endpoint health needs no permission" 3 "$(etcdctl --user "$pg" endpoint health 2>&1 | grep -c 'is healthy')"
 token=$(curl -s -m "$patience" "localhost:$(port 2)/v3/auth/authenticate" -d '{"name":"root","password":"confidential-2"}' |
     sed 's/.*"token":"\([^"]*\)".*/\1/')
-matches "status warns of the open peer port" '-secret.*\[open_peer_port\]' "$(conditions -token-file <(echo "$token"))"
+matches "status warns of the open peer port" '-secret.*\[open_peer_port\]' \
+    "$(RAFTCTL_PASSWORD=confidential-2 conditions -user root)"
 
 for n in 1 2 3; do kill9 $n; done
 for n in 1 2 3; do start $n; done

@@ -46,6 +46,22 @@ can_log_in() { # N
     accepts "$1" "$token"
 }
 
+renews() { # N TOKEN
+    [[ $(call "$1" lease/keepalive "{\"ID\":\"$((16#$lease))\"}" "$2") == *'"TTL"'* ]]
+}
+
+# has_lifetime N SECONDS IDLE-SECONDS: reads them from a new token (src/auth/timed_token.c).
+has_lifetime() {
+    local began=$EPOCHSECONDS
+    can_log_in "$1" || return 1
+    local issued=$(($(number_at "$token" 66) / 1000 - $2))
+    ((began <= issued && issued <= EPOCHSECONDS && $(number_at "$token" 82) == 1000 * $3))
+}
+
+number_at() { # TEXT OFFSET
+    echo $((16#$(fold -w 2 <<<"${1:$2:16}" | tac | tr -d '\n')))
+}
+
 has_waiter() {
     [ "$(as_root get --prefix --keys-only job/ | grep -c .)" = 2 ]
 }
@@ -85,6 +101,8 @@ idle=$(log_in 1)
 eventually "use extends a token" 20 stays_valid_in_use
 for n in 1 2; do check "an idle token has expired at member $n" rejects $n "$idle"; done
 check "use at one member does not extend it at another" rejects 2 "$busy"
+check "an expired token still renews a lease, as Patroni expects" renews 1 "$idle"
+check "and remains expired" rejects 1 "$idle"
 
 as_root put key after-expiry >/dev/null
 eventually "the watch continues" 20 grep -qx after-expiry watcher
@@ -112,6 +130,8 @@ if [ "$server" = as_etcd ]; then
     answers GET 2 /user 401 -H "Authorization: Bearer $idle"
     prints_nothing "an expired token is no password" log_in 1 "$idle"
     equals "a valid token buys no new one" "$lasting" "$(log_in 1 "$lasting")"
+    forged=${idle:0:66}ffffffffffff0000${idle:82}
+    matches "an altered token renews nothing" 'invalid auth token' "$(call 1 lease/keepalive '{"ID":"1"}' "$forged")"
     check "the log has the refusal" logs 1 'request refused'
     greps_nothing "and no token" -F -e "${idle:4:40}" -e "${idle: -40}" ./*.log
 fi
@@ -131,5 +151,23 @@ if [ "$server" = as_etcd ]; then
     start_member 1 --auth-token=jwt,pub-key=issuer.pub,sign-method=RS256
     eventually "a member with only a public key starts, and accepts passwords" 20 can_log_in 1
     check "it warns that it rejects those JWTs" logs 1 'clients may be locked out: .*--auth-token .*JWTs'
+fi
+
+# ---- defaults ----
+
+if [ "$server" = as_etcd ]; then
+    eventually "a JWT lasts five minutes" 20 has_lifetime 1 300 0
+    for flag in --auth-token=simple --auth-token-ttl=0; do
+        stop 1
+        start_member 1 $flag
+        eventually "with $flag, a token lasts five idle minutes" 20 has_lifetime 1 300 300
+    done
+    start 4
+    eventually "root is added to a member that is not started as etcd" 20 at 4 user add root:pw
+    at 4 user grant-role root root >/dev/null
+    at 4 auth enable >/dev/null
+    eventually "its logins last 12 hours" 20 has_lifetime 4 43200 0
+    at 4 --user root:pw user passwd root --interactive=false <<<pw >/dev/null
+    matches "a revoked token renews nothing" 'invalid auth token' "$(call 4 lease/keepalive '{"ID":"1"}' "$token")"
 fi
 finish

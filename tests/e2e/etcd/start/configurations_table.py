@@ -188,7 +188,7 @@ ROWS = [
     Row("higher bcrypt cost", "--bcrypt-cost=12", conditions=NO_EFFECT),
     Row("default token lifetime", "--auth-token=simple --auth-token-ttl=300", since=V35),
     Row("token lifetime", "--auth-token-ttl=0x10", since=V35),
-    Row("no token lifetime", "--auth-token-ttl=0", since=V35),
+    Row("token lifetime of 0", "--auth-token-ttl=0", since=V35),
     Row("huge token lifetime", "--auth-token-ttl=18446744073709551615", since=V35),
     Row("token lifetime with a unit", "--auth-token-ttl=5m", since=V35, urls=None, refusal="--auth-token-ttl"),
     Row("token lifetime in YAML", file="auth-token: simple\nauth-token-ttl: 600\n", since=V35),
