@@ -88,13 +88,15 @@ static void refuse_path(struct exchange *x)
 
 /* ---- the handler ---- */
 
+/* The originals of the profiles ignore unknown parameters. */
 static bool check_parameters(struct exchange *x)
 {
+    const char *known = x->action->parameters != NULL ? x->action->parameters : "";
     struct why why;
 
-    if (x->action->parameters == NULL)
+    if (x->port->profile != PROFILE_RAFTD || x->action->ignores_unknown)
         return true;
-    if (query_has_only_with(x->head->query, x->action->parameters, x->action->repeated, &why))
+    if (query_has_only(x->head->query, known, x->action->repeated, &why))
         return true;
     refuse_unknown(x, why.text);
     return false;

@@ -13,7 +13,6 @@
 #define HISTORY     "prefix, revision, since, until, user, kind, before, limit, summary, keys, previous, stale"
 #define UNDO        "revision, prefix, all, to, by, seen, dry-run, diff, limit"
 #define RECONFIGURE "dry-run, force"
-#define NONE        ""
 
 #define ALLOW_READ "GET, HEAD, OPTIONS"
 #define ALLOW_POST "POST, OPTIONS"
@@ -21,15 +20,17 @@
 /* clang-format off */
 static const struct route health_list[] = {
     {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_live, FOR_ANYBODY, .thread = IN_LOOP, .applies = health_checks_are_requested},
-        {ON_READ, api_info_livez, FOR_ANYBODY, .thread = IN_LOOP}}},
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true,
+         .applies = health_checks_are_requested},
+        {ON_READ, api_info_livez, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true}}},
     {"/livez/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_live, FOR_ANYBODY, .thread = IN_LOOP}}},
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true}}},
     {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .thread = IN_LOOP, .applies = health_checks_are_requested},
-        {ON_READ, api_info_readyz, FOR_ANYBODY, .thread = IN_LOOP}}},
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true,
+         .applies = health_checks_are_requested},
+        {ON_READ, api_info_readyz, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true}}},
     {"/readyz/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .thread = IN_LOOP}}},
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true}}},
 };
 
 static const struct route admin_list[] = {
@@ -45,27 +46,27 @@ static const struct route admin_list[] = {
         {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE}}},
     {"/cluster/leader", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_cluster_transfer, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
+        {ON_POST, api_cluster_transfer, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
-        {ON_READ, api_backup_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BACKUP},
+        {ON_READ, api_backup_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "stale"},
         {ON_PUT, api_backup_put, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_RESTORE,
          .parameters = "ignore-backup-auth"}}},
     {"/backups", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .page = PAGE_READS, .actions = {
         {ON_READ, api_backup_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"},
-        {ON_POST, api_backup_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
+        {ON_POST, api_backup_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP}}},
     {"/backups/requests/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_backup_get_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = NONE,
+        {ON_READ, api_backup_get_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY,
          .is_polled = true}}},
     {"/backups/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
+        {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_info_status, FOR_USER, .thread = IN_LOOP}}},
     {"/events", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_events_get, FOR_USER, .thread = IN_LOOP, .parameters = NONE}}},
+        {ON_READ, api_events_get, FOR_USER, .thread = IN_LOOP}}},
     {"/samples", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_samples_get, FOR_USER, .thread = IN_LOOP, .parameters = NONE}}},
+        {ON_READ, api_samples_get, FOR_USER, .thread = IN_LOOP}}},
     {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_activity_get, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = NONE,
+        {ON_READ, api_activity_get, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY,
          .is_polled = true}}},
     {"/users", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_users_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = "stale",
@@ -87,27 +88,28 @@ static const struct route admin_list[] = {
     {"/leader", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_leader, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_metrics_get, FOR_ANYBODY, .thread = IN_LOOP, .applies = metrics_are_public},
-        {ON_READ, api_metrics_get, FOR_USER, .thread = IN_LOOP}}},
+        {ON_READ, api_metrics_get, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true,
+         .applies = metrics_are_public},
+        {ON_READ, api_metrics_get, FOR_USER, .thread = IN_LOOP, .ignores_unknown = true}}},
 };
 
 static const struct route metrics_list[] = {
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_metrics_get, FOR_ANYBODY, .thread = IN_LOOP}}},
+        {ON_READ, api_metrics_get, FOR_ANYBODY, .thread = IN_LOOP, .ignores_unknown = true}}},
 };
 
 static const struct route raftd_list[] = {
     {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
-        {ON_READ, api_kv_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_GET},
+        {ON_READ, api_kv_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_GET, .parameters = "stale, at, wait"},
         {ON_POST | ON_PUT, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl"},
-        {ON_PATCH, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_RENEW, .parameters = NONE},
-        {ON_DELETE, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_DELETE, .parameters = NONE}}},
+        {ON_PATCH, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_RENEW},
+        {ON_DELETE, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_DELETE}}},
     /* PUT only gets here to be told that the key is missing. */
     {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .page = PAGE_READS, .actions = {
         {ON_READ, api_watch_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_requested},
         {ON_READ, api_listing_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING},
-        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BULK, .parameters = NONE},
+        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BULK},
         {ON_DELETE, api_txn_delete_prefix, FOR_USER, .thread = IN_WORKER, .type = FAMILY_DELETE_PREFIX,
          .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
@@ -117,11 +119,11 @@ static const struct route raftd_list[] = {
     {"/sizes", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_sizes_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = SIZES}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_ttl_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},
+        {ON_READ, api_ttl_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .thread = IN_LOOP, .type = FAMILY_TXN, .parameters = "prefix, seen"}}},
     {"/syntax/yaml", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_syntax_check_yaml, FOR_USER, .thread = IN_WORKER, .parameters = NONE}}},
+        {ON_POST, api_syntax_check_yaml, FOR_USER, .thread = IN_WORKER}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_history_get_key, FOR_USER, .thread = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
@@ -140,7 +142,7 @@ static const struct route raftd_list[] = {
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_join, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
+        {ON_POST, api_members_join, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_user_get, FOR_USER, .thread = IN_LOOP}}},
     {"/openapi.json", PATH_EXACTLY, ALLOW_READ, .actions = {

@@ -32,11 +32,12 @@ struct action {
     enum audience access;
     enum handler_thread thread;
     enum request_family type;
-    /* The comma-separated query parameters that the action accepts. Any other parameter is
-     * rejected. Otherwise a client could send a condition in another system's syntax, and wrongly
-     * believe that it was checked. If the field is NULL, unknown parameters are ignored. */
+    /* The comma-separated query parameters that the action accepts, or NULL for none. Any other
+     * parameter is rejected. Otherwise a client could send a condition or a revision in another
+     * system's syntax, and wrongly believe that it had an effect. */
     const char *parameters;
     const char *repeated; /* a parameter that may occur several times, or NULL */
+    bool ignores_unknown; /* true if etcd has the route too, and ignores unknown parameters */
     bool is_polled;       /* true if clients poll the route, so its use is not logged */
     /* A predicate that selects the requests that this action handles. NULL selects all requests
      * that match `methods`. */

@@ -103,17 +103,16 @@ START_TEST(at_is_never_ignored)
 {
     begin();
     expect_refusal("GET", "/db/k?at=42&wait=1s", "omit one of them");
-    expect_refusal("GET", "/db/k?at=42&watch", "watch is not supported");
+    expect_refusal("GET", "/db/k?at=42&watch", "GET /db/?prefix=KEY&watch");
     expect_refusal("GET", "/db/?at=42&watch", "since=N");
     expect_refusal("GET", "/db/k?at=42&at=43", "at is given more than once");
     expect_refusal("GET", "/db/k?at=42&stal", "did you mean stale?");
-    /* Programs may send these to release 0.2.0, whose manual says that it ignores them. */
-    ask("GET", "/db/k?rev=42", 200);
-    ask("GET", "/db/k?revision=42&AT=42", 200);
-    expect_refusal("GET", "/db/?rev=42", "GET /db/?at=AT");
+    expect_refusal("GET", "/db/k?rev=42", "did you mean at?");
+    expect_refusal("GET", "/db/k?AT=42", "did you mean at?");
+    expect_refusal("GET", "/db/?rev=42", "did you mean at?");
     expect_refusal("GET", "/history/?rev=42", "did you mean revision?");
     expect_refusal("POST", "/undo?rev=42", "did you mean revision?");
-    expect_refusal("GET", "/backup?at=42", "a backup cannot be taken at a past revision");
+    expect_refusal("GET", "/backup?at=42", "GET /db/?at=AT");
     expect_refusal("GET", "/history/k?at=42", "GET /db/KEY?at=AT");
     expect_refusal("PUT", "/db/k?at=42", "POST /undo");
     expect_refusal("DELETE", "/db/k?at=42", "POST /undo");

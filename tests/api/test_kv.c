@@ -94,9 +94,9 @@ START_TEST(only_stale_makes_a_read_stale)
         enum service_consistency consistency;
     } cases[] = {
         {"/db/k", 200, SERVICE_LINEARIZABLE},         {"/db/k?stale", 200, SERVICE_STALE},
-        {"/db/k?stale=1", 200, SERVICE_STALE},        {"/db/k?a=b&stale=true", 200, SERVICE_STALE},
+        {"/db/k?stale=1", 200, SERVICE_STALE},        {"/db/k?_=b&stale=true", 200, SERVICE_STALE},
         {"/db/k?stale=0", 200, SERVICE_LINEARIZABLE}, {"/db/k?stale=maybe", 400, SERVICE_LINEARIZABLE},
-        {"/db/k?xstale", 200, SERVICE_LINEARIZABLE},  {"/db/?stale", 200, SERVICE_STALE},
+        {"/db/k?xstale", 400, SERVICE_LINEARIZABLE},  {"/db/?stale", 200, SERVICE_STALE},
         {"/db/", 200, SERVICE_LINEARIZABLE},
     };
     struct world *w = start_world(4, &patient);
@@ -134,7 +134,16 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
         {"GET", "/db/?perfix=a", "mean prefix?"},
         {"GET", "/db?Prefix=a", "mean prefix?"},
         {"HEAD", "/db/?limits=1", ""},
-        {"GET", "/db/k?watch", "watch"},
+        {"GET", "/db/k?watch", "GET /db/?prefix=KEY&watch"},
+        {"GET", "/db/k?revision=5", "\"revision\": did you mean at?"},
+        {"GET", "/db/k?limit=1", "takes stale, at, wait"},
+        {"GET", "/db/k?_=1&x_", "\"x_\""},
+        {"GET", "/backup?prefix=a", "\"prefix\": did you mean GET /db/?prefix="},
+        {"GET", "/cluster?stale", "takes none"},
+        {"GET", "/cluster/members?name=n", "takes none"},
+        {"GET", "/status?member=n", "takes none"},
+        {"GET", "/user?name=web", "takes none"},
+        {"GET", "/?prefix=a", "GET /db/?prefix="},
         {"GET", "/db/?limit=1&since=4", "add &watch"},
         {"GET", "/db/?limit=1&until=4", "prefix, after, limit, stale"},
         {"GET", "/db/?limit=1&limit=2", "limit is given more than once"},
@@ -166,8 +175,13 @@ START_TEST(known_and_harmless_parameters_are_accepted)
 
     ck_assert_int_eq(request_status(w, "PUT", "/db/k?"), 201);
     ck_assert_int_eq(request_status(w, "PUT", "/db/k?&&"), 204);
-    /* Of a single key: harmless. */
-    ck_assert_int_eq(request_status(w, "GET", "/db/k?x=1&recursive&watch=0"), 200);
+    ck_assert_int_eq(request_status(w, "PUT", "/db/k?_trace=7"), 204);
+    ck_assert_int_eq(request_status(w, "GET", "/db/k?_=1&_=2"), 200);
+    ck_assert_int_eq(request_status(w, "GET", "/db/?_=1"), 200);
+    /* As in etcd. */
+    ck_assert_int_eq(request_status(w, "GET", "/livez?x"), 200);
+    ck_assert_int_eq(request_status(w, "GET", "/readyz?x"), 200);
+    ck_assert_int_eq(request_status(w, "GET", "/metrics?x"), 200);
     ck_assert_int_eq(request_status(w, "GET", "/db/?&limit=1&stale=&prefix=k&after="), 200);
     ck_assert_int_eq(request_status(w, "DELETE", "/cluster/members/n?dry-run=0&force=no"), 204);
     ck_assert(!w->fake->removed.change.dry_run && !w->fake->removed.change.force);

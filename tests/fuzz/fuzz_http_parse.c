@@ -102,7 +102,7 @@ static void check_parameters(const char *query)
     size_t expected = 0;
     struct view value;
 
-    if (!query_has_only(view_of_text(query), "prefix, after, dry-run", &why)) {
+    if (!query_has_only(view_of_text(query), "prefix, after, dry-run", NULL, &why)) {
         CHECK(why.text[0] != '\0');
         return;
     }

@@ -144,11 +144,6 @@ void api_backup_get(struct exchange *x)
 
     if (!access_may(x, PERMISSION_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
         return;
-    if (query_has(x->head->query, "at")) {
-        response_send_invalid(
-            x->request, "a backup cannot be taken at a past revision: GET /db/?at=AT lists the keys as they were");
-        return;
-    }
     x->notes.is_backup = true;
     if (consistency == SERVICE_LINEARIZABLE)
         access_catch_up(x);

@@ -28,6 +28,7 @@ static const struct {
     {"recurse", A_LISTING},
     {"rev", THE_PAST},     /* etcd 3 */
     {"prefix", A_LISTING}, /* of raftd's other requests */
+    {"watch", "GET /db/?prefix=KEY&watch"},
     {"at", THE_PAST},
     {"revision", THE_PAST},
     {"ttl", "PUT /db/KEY?ttl=30s or \"ttl\":30 in a line (PATCH renews without it)"},
@@ -199,6 +200,8 @@ static struct view suggestion_for(struct view name, const char *known)
         return meant;
     if (resembles(name, "rev") && is_one_of(view_of_text("revision"), known))
         return view_of_text("revision");
+    if ((resembles(name, "rev") || resembles(name, "revision")) && is_one_of(view_of_text("at"), known))
+        return view_of_text("at");
     for (size_t i = 0; i < countof(elsewhere); i++)
         if (resembles(name, elsewhere[i].name))
             return view_of_text(elsewhere[i].ours);
@@ -218,12 +221,7 @@ static void explain_unknown(struct view name, const char *known, struct why *why
                    known[0] != '\0' ? known : "none");
 }
 
-bool query_has_only(struct view query, const char *known, struct why *why)
-{
-    return query_has_only_with(query, known, NULL, why);
-}
-
-bool query_has_only_with(struct view query, const char *known, const char *repeated, struct why *why)
+bool query_has_only(struct view query, const char *known, const char *repeated, struct why *why)
 {
     while (query.size > 0) {
         struct view pair = text_cut(&query, '&');
@@ -233,6 +231,8 @@ bool query_has_only_with(struct view query, const char *known, const char *repea
         if (pair.size == 0)
             continue;
         name = text_cut(&pair, '=');
+        if (view_starts_with(name, view_of_text("_"))) /* such as the cache buster of jQuery */
+            continue;
         if (!is_one_of(name, known)) {
             explain_unknown(name, known, why);
             return false;

@@ -37,12 +37,10 @@ enum err query_as_of(struct view value, struct service_as_of *out, struct why *w
  * with ERR_INVALID. */
 enum err query_page(struct view value, struct service_page *out);
 
-/* Returns whether all parameters of the query are in the comma-separated list `known`, and none is
- * repeated. If not, it sets *why to the cause, with a suggestion. */
-bool query_has_only(struct view query, const char *known, struct why *why);
-/* Works like query_has_only, but allows the parameter `repeated` to occur any number of times.
- * `repeated` may be NULL. */
-bool query_has_only_with(struct view query, const char *known, const char *repeated, struct why *why);
+/* Returns whether all parameters of the query are in the comma-separated list `known`, and none but
+ * `repeated`, which may be NULL, occurs twice. If not, it sets *why to the cause, with a
+ * suggestion. Names that begin with an underscore are skipped. */
+bool query_has_only(struct view query, const char *known, const char *repeated, struct why *why);
 /* Returns the name in `known` of which `name` is a misspelling. The result is empty if `name` is in
  * `known`, or resembles none of its names. */
 struct view query_name_meant(struct view name, const char *known);

@@ -69,12 +69,9 @@ static void wait_for_change(struct exchange *x, struct view time)
 static void read_past(struct exchange *x)
 {
     enum service_consistency consistency;
-    struct why why;
 
     if (query_has(x->head->query, "wait"))
         response_send_invalid(x->request, "at and wait are mutually exclusive: omit one of them");
-    else if (!query_has_only(x->head->query, "at, stale", &why))
-        response_send_invalid(x->request, "%s", why.text);
     else if (past_take_as_of(x, "at", &x->at) && exchange_consistency(x, &consistency))
         exchange_get(x, consistency, respond_to_read);
 }
@@ -86,11 +83,7 @@ void api_kv_get(struct exchange *x)
 
     if (!exchange_key_of_path(x) || !access_may_key(x, PERMISSION_READ, x->key))
         return;
-    /* Other systems stream changes then, and one value could pass for such a stream. */
-    if (watch_is_requested(x))
-        response_send_invalid(x->request,
-                              "watch is not supported on a single key: GET /db/?prefix=KEY&watch streams changes");
-    else if (query_has(x->head->query, "at"))
+    if (query_has(x->head->query, "at"))
         read_past(x);
     else if (text_query(x->head->query, "wait", &time))
         wait_for_change(x, time);

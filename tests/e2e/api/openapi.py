@@ -65,10 +65,10 @@ def validity(official_schema):
 # ---- the route table ----
 
 def compare_parameters(operation, actions):
-    if any(action["parameters"] is None for action in actions):
+    if any(action["ignores_unknown"] for action in actions):
         return
     query = operation.parameters_in("query")
-    routed = {name for action in actions for name in action["parameters"].split(", ") if name}
+    routed = {name for action in actions for name in (action["parameters"] or "").split(", ") if name}
     for name in (routed - REJECTED_PARAMETERS.get(operation.name, set())) ^ query.keys():
         expect(False, f"{operation.name}: {name} is only in the {'description' if name in query else 'route table'}")
     repeated = {name for name, p in query.items() if p["schema"]["type"] == "array"}

@@ -12,9 +12,9 @@ static void print_action(const struct route *route, const struct action *action)
 
         if ((action->methods & METHOD_BIT(method)) == 0)
             continue;
-        line =
-            json_pack("{s:s+, s:s, s:s?, s:s?}", "path", route->path, route->match == PATH_AND_REST ? "{}" : "",
-                      "method", method_names[method], "parameters", action->parameters, "repeated", action->repeated);
+        line = json_pack("{s:s+, s:s, s:s?, s:s?, s:b}", "path", route->path, route->match == PATH_AND_REST ? "{}" : "",
+                         "method", method_names[method], "parameters", action->parameters, "repeated", action->repeated,
+                         "ignores_unknown", action->ignores_unknown);
         CHECK(line != NULL);
         json_dumpf(line, stdout, JSON_COMPACT);
         putchar('\n');
