@@ -50,7 +50,7 @@ void inquiry_barrier_begin(void *context)
         return;
     }
     stopwatch_start(&b->stopwatch, TIME_QUEUE, clock_now_us());
-    service_call_barrier(b->call->service, SERVICE_LINEARIZABLE);
+    service_call_barrier(b->call->service, SERVICE_CAUGHT_UP);
     service_call_limit(b->call->service, INQUIRY_WAIT_MS);
     call_begin(b->call);
 }

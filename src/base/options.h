@@ -74,7 +74,7 @@ struct etcd_conventions {
     bool tolerates_weak_tls;
     /* The lifetime of the tokens that Authenticate returns. */
     struct token_ttl {
-        uint64_t ms;   /* 0 if they do not expire */
+        uint64_t ms;   /* 0 for the default of auth/limits.h */
         bool is_fixed; /* true if it counts from the login, and false if from the last use */
     } token_ttl;
     enum etcd_series series; /* from -etcd-version */

@@ -1,7 +1,10 @@
 /* integrity.h -- the frames that compare the stores of members by hash (content.h).
  *
  * Each member reports the hash of its store at two log positions to its leader. The leader sends a
- * mismatch to a member whose hash differs from the majority's. */
+ * mismatch to a member whose hash differs from the majority's.
+ *
+ * A report from the leader tells a follower whether the comparison is undecided, in the field
+ * `quarantined`. Releases up to 0.9.0 ignore such a report. */
 #ifndef WIRE_INTEGRITY_H
 #define WIRE_INTEGRITY_H
 

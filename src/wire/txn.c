@@ -160,6 +160,14 @@ bool txn_take(struct view *rest, struct txn_step *step)
     return true;
 }
 
+bool txn_take_read(struct view *rest, struct txn_step *step)
+{
+    while (txn_take(rest, step))
+        if (step->kind == TXN_READ && step->limit > 0)
+            return true;
+    return false;
+}
+
 bool txn_is_valid(struct view steps)
 {
     struct txn_step step;

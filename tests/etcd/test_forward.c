@@ -322,7 +322,7 @@ void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_callb
 {
     if (atomic_exchange(&responds_late, false))
         r->execution.began_us -= 8000000;
-    linearizable_barriers += consistency == SERVICE_LINEARIZABLE;
+    linearizable_barriers += service_is_linearizable(consistency);
     last_allowed_ms = r->forwarding.allowed_ms;
     real_barrier(r, consistency, next);
 }

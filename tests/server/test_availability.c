@@ -43,11 +43,13 @@ enum fact {
     HAS_OLD_FORMAT = 1 << 26,
     CANNOT_LOG = 1 << 27,
     AWAITS_VOTE = 1 << 28,
+    IS_UNDECIDED = 1 << 29,
 };
 
 #define APART     SERVICE_RESTORED_APART
 #define BUSY      SERVICE_BUSY
 #define CORRUPT   SERVICE_QUARANTINED
+#define DIFFER    SERVICE_STORES_DIFFER
 #define FENCED    SERVICE_FENCED
 #define NOT_READY SERVICE_NOT_READY
 #define NO_LEADER SERVICE_NO_LEADER
@@ -58,8 +60,8 @@ enum fact {
 #define STOPPING  SERVICE_STOPPING
 
 static const enum service_use columns[] = {
-    USE_PROPOSAL, USE_WRITE,  USE_MEMBERSHIP, USE_READ,       USE_LOCAL_READ,        USE_WATCH,
-    USE_BACKUP,   USE_READYZ, USE_LEADER,     USE_CONNECTION, USE_DEADLINE_EXTENSION};
+    USE_PROPOSAL, USE_WRITE,  USE_MEMBERSHIP, USE_READ,       USE_LOCAL_READ,         USE_WATCH,
+    USE_BACKUP,   USE_READYZ, USE_LEADER,     USE_CONNECTION, USE_DEADLINE_EXTENSION, USE_AGREED_DATA};
 static_assert(countof(columns) == SERVICE_USES, "each use has a column");
 
 struct row {
@@ -68,7 +70,7 @@ struct row {
     enum service_code codes[countof(columns)];
 };
 
-/* The codes are in the order of `columns`. */
+/* The codes are in the order of `columns`. An omitted last code is OK. */
 /* clang-format off */
 static const struct row rows[] = {
     {HAS_FAILED, 0, "the failure",
@@ -87,6 +89,8 @@ static const struct row rows[] = {
      {NO_LEADER,NO_LEADER,NO_LEADER,OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK}},
     {IS_QUARANTINED, 0, "the store is quarantined: the corruption",
      {NO_LEADER,NO_LEADER,NO_LEADER,CORRUPT,  CORRUPT,  NOT_READY,NOT_READY,NOT_READY,OK,       OK,       NOT_READY}},
+    {IS_UNDECIDED, 0, "the members' stores differ",
+     {OK,       OK,       OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK,       OK,       DIFFER}},
     {BUMPS, 0, "the leader pauses",
      {NO_LEADER,NO_LEADER,NO_LEADER,OK,       OK,       OK,       OK,       OK,       OK,       OK,       OK}},
     {TRANSFERS, 0, "the leader pauses",
@@ -183,6 +187,11 @@ bool integrity_needs_salvage(const struct shared *)
 bool integrity_is_quarantined(const struct shared *)
 {
     return has(IS_QUARANTINED);
+}
+
+bool integrity_is_undecided(const struct shared *)
+{
+    return has(IS_UNDECIDED);
 }
 
 struct why integrity_public_reason(const struct shared *)

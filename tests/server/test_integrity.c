@@ -331,6 +331,70 @@ START_TEST(of_two_different_members_neither_is_quarantined)
 }
 END_TEST
 
+/* Returns what the leader's next report tells member `to`. */
+static bool tells_undecided(raft_id to)
+{
+    struct hash_report r;
+    struct hash_mismatch v;
+
+    ck_assert_int_eq(next_frame(to, &r, &v), FRAME_HASH);
+    return r.quarantined;
+}
+
+START_TEST(without_a_majority_the_followers_are_told_at_once_and_repeatedly)
+{
+    enum frame_type type;
+
+    a_leader_of(2);
+    report(2, 0);
+    ck_assert(!integrity_next(&m.s, m.now, peer(2), &type, NULL));
+    report(2, 5);
+    ck_assert(integrity_is_undecided(&m.s));
+    ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0);
+    ck_assert(tells_undecided(2));
+    ck_assert_uint_gt(integrity_due(&m.s, peer(2)), m.now);
+    ck_assert(tells_undecided(2));
+    report(2, 0);
+    ck_assert(!integrity_is_undecided(&m.s));
+    ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0);
+    ck_assert(!tells_undecided(2));
+    ck_assert(!tells_undecided(2)); /* the first may have been lost */
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(a_silent_voter_is_awaited_for_a_few_reports)
+{
+    for (uint64_t third = 0; third <= 5; third += 5) { /* it makes a majority for either store */
+        a_leader_of(3);
+        report(3, 0);
+        write_one();
+        for (unsigned i = 0; i < INTEGRITY_PATIENCE; i++) {
+            ck_assert(!integrity_is_undecided(&m.s));
+            report(2, 5);
+        }
+        ck_assert(integrity_is_undecided(&m.s));
+        report(3, third);
+        ck_assert(!integrity_is_undecided(&m.s));
+        member_destroy(&m);
+    }
+}
+END_TEST
+
+/* The member that differs is always the first to report a new entry. */
+START_TEST(a_majority_that_agrees_keeps_serving)
+{
+    a_leader_of(3);
+    for (unsigned i = 0; i < 2 * INTEGRITY_PATIENCE; i++) {
+        write_one();
+        report(2, 5);
+        ck_assert(!integrity_is_undecided(&m.s));
+        report(3, 0);
+    }
+    member_destroy(&m);
+}
+END_TEST
+
 /* Two of four against two are no majority, nor are two of five that agree while one is silent. */
 START_TEST(a_majority_is_one_of_all_voters)
 {
@@ -487,6 +551,29 @@ START_TEST(only_a_mismatch_of_the_leader_for_our_hash_counts)
     ck_assert_int_eq(judged(2, 2, ours, 1), 0);
     ck_assert(m.s.integrity.quarantined);
     ck_assert_ptr_nonnull(strstr(m.s.integrity.reason, "index=3"));
+    member_destroy(&m);
+}
+END_TEST
+
+static bool is_undecided_after(raft_id from, raft_term term, bool says_undecided)
+{
+    const struct hello h = hello_from(from, 1);
+    const struct hash_report r = {.from = from, .to = 1, .term = term, .quarantined = says_undecided};
+
+    ck_assert_int_eq(integrity_reported(&m.s, &h, &r), 0);
+    return integrity_is_undecided(&m.s);
+}
+
+START_TEST(a_follower_believes_only_its_leader_and_only_for_that_term)
+{
+    a_follower();
+    ck_assert(!is_undecided_after(3, 2, true));
+    ck_assert(!is_undecided_after(2, 1, true));
+    ck_assert(is_undecided_after(2, 2, true));
+    ck_assert(!is_undecided_after(2, 2, false));
+    ck_assert(is_undecided_after(2, 2, true));
+    deliver_append(&m, 3, 3, (struct raft_pos){3, 2}, 3, NULL, 0);
+    ck_assert(!integrity_is_undecided(&m.s));
     member_destroy(&m);
 }
 END_TEST
@@ -719,6 +806,8 @@ TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_
           three_different_hashes_are_no_majority, a_quarantined_member_does_not_count,
           differences_at_two_indexes_do_not_count, a_quarantined_leader_sends_no_mismatch,
           of_two_different_members_neither_is_quarantined, a_majority_is_one_of_all_voters,
+          without_a_majority_the_followers_are_told_at_once_and_repeatedly, a_silent_voter_is_awaited_for_a_few_reports,
+          a_majority_that_agrees_keeps_serving, a_follower_believes_only_its_leader_and_only_for_that_term,
           a_later_agreement_does_not_count, a_disputed_store_is_sent_to_nobody,
           a_difference_is_reported_at_a_checkpoint, an_agreement_before_and_after_does_not_count,
           a_member_started_after_the_checkpoint_counts, a_difference_that_is_over_does_not_count,

@@ -229,7 +229,7 @@ void access_catch_up(struct exchange *x)
     struct service_result ignored; /* the handler may still need its own */
 
     if (!x->has_inquired && service_auth_may_lag(x->api->node))
-        service_scan_barrier(x->api->node, SERVICE_LINEARIZABLE, INQUIRY_WAIT_MS, &ignored);
+        service_scan_barrier(x->api->node, SERVICE_CAUGHT_UP, INQUIRY_WAIT_MS, &ignored);
     x->has_inquired = true;
 }
 

@@ -134,7 +134,7 @@ bool rate_limits_admit(struct exchange *x)
     if (x->is_within_rate_limits)
         return true;
     if (may_be_release(x))
-        exchange_peek(x, x->key, SERVICE_LINEARIZABLE, admit_if_release);
+        exchange_peek(x, x->key, SERVICE_CAUGHT_UP, admit_if_release);
     else
         await_refusal(x);
     return false;

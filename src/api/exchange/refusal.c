@@ -13,6 +13,7 @@
 #include "base/timestamp.h"
 #include "front/http_response.h"
 
+#define DIFFER_TEXT PREFIX "the members' stores differ, and no majority agrees: see raftd-recovery(7), DATA CORRUPTION"
 #define APART_TEXT                                                                                                     \
     PREFIX "this member was restored while another cluster is running, and rejects key requests: see raftctl status"
 #define FENCED_TEXT                                                                                                    \
@@ -60,6 +61,8 @@ static const struct refusal {
     [SERVICE_INVALID] = {400, "invalid", FINAL, NULL, NULL},
     [SERVICE_CONFLICT] = {409, "conflict", FINAL, NULL, NULL},
     [SERVICE_QUARANTINED] = {503, "map_doubted", MAY_RETRY, NULL, NULL},
+    [SERVICE_STORES_DIFFER] = {503, "stores_differ", MAY_RETRY,
+                               DIFFER_TEXT ", or add ?stale to read this member's local data", DIFFER_TEXT},
     [SERVICE_RESTORED_APART] = {503, "restored_apart", MAY_RETRY, APART_TEXT, APART_TEXT},
     [SERVICE_FENCED] = {503, "fenced", MAY_RETRY, FENCED_TEXT, FENCED_TEXT},
     [SERVICE_NOT_READY] = {503, "not_ready", MAY_RETRY, NULL, NULL},
@@ -305,6 +308,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_NO_SPACE:
     case SERVICE_PREFIX_FULL:
     case SERVICE_INVALID:
+    case SERVICE_STORES_DIFFER:
     case SERVICE_RESTORED_APART:
     case SERVICE_FENCED:
     case SERVICE_NOT_READY:

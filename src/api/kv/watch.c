@@ -119,7 +119,7 @@ static void after_stale_barrier(struct exchange *x)
     if (!result_is_ok(x, OPERATION_READ))
         return;
     if (lacks_revision(x))
-        exchange_barrier(x, SERVICE_LINEARIZABLE, after_confirmation);
+        exchange_barrier(x, SERVICE_CAUGHT_UP, after_confirmation);
     else
         begin_at_revision(x);
 }

@@ -30,7 +30,7 @@ static void begin_barrier(struct watch_time *t)
     t->index = 0;
     t->next_ms = t->api->loop->now_ms + WATCH_BARRIER_MS;
     stopwatch_start(&t->stopwatch, TIME_QUEUE, clock_now_us());
-    service_call_barrier(t->barrier->service, SERVICE_LINEARIZABLE);
+    service_call_barrier(t->barrier->service, SERVICE_CAUGHT_UP);
     call_begin(t->barrier);
 }
 

@@ -189,7 +189,7 @@ static bool leads_with_published_store(struct node *node)
     service_stamp(node, &result.stamp);
     if (result.stamp.leader_id != result.stamp.id)
         return false;
-    service_scan_barrier(node, SERVICE_LINEARIZABLE, ACTIVITY_BARRIER_MS, &result);
+    service_scan_barrier(node, SERVICE_CAUGHT_UP, ACTIVITY_BARRIER_MS, &result);
     return result.code == SERVICE_OK;
 }
 

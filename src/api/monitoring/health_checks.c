@@ -24,9 +24,13 @@ static void end_check(struct exchange *x, const char *failure);
 static void check_corruption(struct exchange *x)
 {
     struct service_status s;
+    struct why why;
 
     service_status(x->api->node, &s);
-    end_check(x, s.store_quarantined ? "alarm activated: CORRUPT" : NULL);
+    if (s.store_quarantined)
+        end_check(x, "alarm activated: CORRUPT");
+    else
+        end_check(x, service_allows(x->api->node, USE_AGREED_DATA, &why) ? NULL : why.text);
 }
 
 static void after_read(struct http_request *request)

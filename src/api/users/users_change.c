@@ -333,7 +333,7 @@ static bool catch_up(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
 
-    service_scan_barrier(x->api->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, result);
+    service_scan_barrier(x->api->node, SERVICE_CAUGHT_UP, SERVICE_DEADLINE_MS, result);
     if (result->code == SERVICE_UNKNOWN) /* nothing has been proposed */
         result->code = SERVICE_NO_QUORUM;
     return result_is_ok(x, OPERATION_WRITE) && access_still_holds(x);

@@ -124,5 +124,5 @@ static void respond_with_status(struct rpc *r)
 void auth_handle_status(struct rpc *r)
 {
     if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, respond_with_status);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, respond_with_status);
 }

@@ -149,7 +149,7 @@ void cluster_handle_member_list(struct rpc *r)
     if (users_turn_away(r->api->users, &r->caller.user))
         rpc_refuse_unauthenticated(r);
     else if (r->request.members.linearizable)
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_linearizable_barrier);
     else
         rpc_barrier(r, SERVICE_STALE, respond_with_members);
 }
@@ -160,7 +160,7 @@ void cluster_handle_member_list(struct rpc *r)
 static void begin_change(struct rpc *r, rpc_callback *next)
 {
     if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, next);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, next);
 }
 
 /* Within the offloaded callback. False: the rpc has failed. */
@@ -275,7 +275,7 @@ static void after_removal(struct rpc *r)
     if (r->request.member.ID == r->header.member_id)
         respond_with_remaining_members(r);
     else
-        rpc_barrier(r, SERVICE_LINEARIZABLE, respond_with_remaining_members);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, respond_with_remaining_members);
 }
 
 /* A leader that is to be removed has transferred leadership by now, which may have come back. */

@@ -233,7 +233,7 @@ static void after_hash_barrier(struct rpc *r)
 void maintenance_handle_hash(struct rpc *r)
 {
     if (rpc_may_maintain(r))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_hash_barrier);
 }
 
 /* No change has the revision 1, so with that compact revision nothing is lost. */
@@ -274,7 +274,7 @@ static void after_hash_kv_barrier(struct rpc *r)
 void maintenance_handle_hash_kv(struct rpc *r)
 {
     if (rpc_may_maintain(r))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_kv_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_hash_kv_barrier);
 }
 
 /* ---- Snapshot, which sends a backup ---- */
@@ -427,5 +427,5 @@ void maintenance_handle_snapshot(struct rpc *r)
     if (r->api->options.etcd.sends_stale_snapshots)
         rpc_barrier_within(r, SNAPSHOT_QUORUM_MS, after_backup_barrier);
     else
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_backup_barrier);
 }

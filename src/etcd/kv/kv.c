@@ -296,5 +296,5 @@ static void after_compact_barrier(struct rpc *r)
 void kv_handle_compact(struct rpc *r)
 {
     if (rpc_may_maintain(r))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_compact_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_compact_barrier);
 }

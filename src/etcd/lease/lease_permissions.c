@@ -262,7 +262,7 @@ static void after_linearizable_read(struct rpc *r)
 
 static void read_linearizably(struct rpc *r)
 {
-    rpc_get_lease(r, r->lease_check.id, SERVICE_LINEARIZABLE, after_linearizable_read);
+    rpc_get_lease(r, r->lease_check.id, SERVICE_CAUGHT_UP, after_linearizable_read);
 }
 
 static void check_published_keys_in_pool(struct rpc *r)

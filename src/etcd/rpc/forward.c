@@ -399,7 +399,7 @@ static void take_outcome(struct rpc *r, const struct etcd_envelope *response)
     /* The response to a write waits until this member has applied it, too, so that even a stale
      * read here shows the client its own write. */
     if (r->execution.writes && r->status == GRPC_OK && !r->forwarding.skips_barrier)
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_barrier);
 }
 
 static void take_consultation(struct rpc *r, const struct etcd_envelope *response)

@@ -54,6 +54,7 @@ enum grpc_status {
     GRPC_UNIMPLEMENTED = 12,
     GRPC_INTERNAL = 13,
     GRPC_UNAVAILABLE = 14,
+    GRPC_DATA_LOSS = 15,
     GRPC_UNAUTHENTICATED = 16,
     /* Not a gRPC code, and used only between members: the member that received a forwarded request
      * is not the leader, and has done nothing. */

@@ -21,6 +21,9 @@ static const struct {
     /* Not etcd's "corrupt cluster": the client for Go takes that text for DataLoss, whatever the
      * status is, and asks no other member. */
     [SERVICE_QUARANTINED] = {GRPC_UNAVAILABLE, "the store of this member is quarantined: try another member"},
+    /* No other member would answer, so this has the status of etcd's "corrupt cluster". */
+    [SERVICE_STORES_DIFFER] = {GRPC_DATA_LOSS, "corrupt cluster: the members' stores differ, and no majority agrees; "
+                                               "see raftd-recovery(7), DATA CORRUPTION, or use a serializable read"},
     [SERVICE_FENCED] = {GRPC_UNAVAILABLE,
                         "this server started without data in place of another cluster's member: see raftctl status"},
     [SERVICE_RESTORED_APART] = {GRPC_UNAVAILABLE,

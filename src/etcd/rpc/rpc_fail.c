@@ -49,6 +49,7 @@ int rpc_http_status(const struct rpc *r)
     case GRPC_CANCELLED:
     case GRPC_UNKNOWN:
     case GRPC_INTERNAL:
+    case GRPC_DATA_LOSS:
     case GRPC_NOT_LEADER:
         break;
     }

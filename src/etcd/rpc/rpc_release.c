@@ -193,7 +193,7 @@ void rpc_release_admit(struct rpc *r)
     }
     CHECK(parse_release(r, &release));
     if (release.lease != 0)
-        rpc_get_lease(r, release.lease, SERVICE_LINEARIZABLE, admit_if_release);
+        rpc_get_lease(r, release.lease, SERVICE_CAUGHT_UP, admit_if_release);
     else
-        rpc_get(r, release.key, SERVICE_LINEARIZABLE, admit_if_release);
+        rpc_get(r, release.key, SERVICE_CAUGHT_UP, admit_if_release);
 }

@@ -105,9 +105,9 @@ void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_callba
 
 void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_callback *next)
 {
-    service_call_barrier(call_of(r), SERVICE_LINEARIZABLE);
+    service_call_barrier(call_of(r), SERVICE_CAUGHT_UP);
     service_call_limit(call_of(r), ms);
-    await_read(r, SERVICE_LINEARIZABLE, next);
+    await_read(r, SERVICE_CAUGHT_UP, next);
 }
 
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_callback *next)

@@ -21,15 +21,6 @@
 #include "wire/record.h"
 #include "wire/txn.h"
 
-/* Takes steps up to the next one that outputs records. False: there is none. */
-static bool take_read(struct view *steps, struct txn_step *out)
-{
-    while (txn_take(steps, out))
-        if (out->kind == TXN_READ && out->limit > 0)
-            return true;
-    return false;
-}
-
 static uint64_t record_bytes(const struct txn_step *read, size_t key_size, size_t value_size)
 {
     return sizeof(struct record) + key_size + (read->with_values ? value_size : 0);
@@ -41,7 +32,7 @@ static uint64_t largest_output(const struct rpc *r)
     struct txn_step read;
     uint64_t bytes = 0;
 
-    while (bytes < TXN_WRITE_OUTPUT_MAX && take_read(&steps, &read)) {
+    while (bytes < TXN_WRITE_OUTPUT_MAX && txn_take_read(&steps, &read)) {
         const uint64_t records = key_range_is_single(&read) ? 1 : MIN(read.limit, TXN_WRITE_OUTPUT_MAX);
 
         bytes += records * record_bytes(&read, RECORD_KEY_MAX, r->api->options.max_value_size);
@@ -112,7 +103,7 @@ static void measure_reads(struct rpc *r)
     struct txn_step read;
 
     r->execution.output_bytes = 0;
-    while (!budget_is_exceeded(rpc_budget(r)) && take_read(&steps, &read))
+    while (!budget_is_exceeded(rpc_budget(r)) && txn_take_read(&steps, &read))
         measure_read(r, &read);
     if (budget_is_exceeded(rpc_budget(r)))
         r->execution.outgrows_pool = true;
@@ -126,7 +117,7 @@ static bool reads_one_current_key(const struct rpc *r, struct view *key)
     struct view steps = bytes_view(&r->txn_steps);
     struct txn_step read, second;
 
-    if (!take_read(&steps, &read) || take_read(&steps, &second))
+    if (!txn_take_read(&steps, &read) || txn_take_read(&steps, &second))
         return false;
     *key = read.key;
     return key_range_is_single(&read) && read.store_revision == 0 && read.with_values;

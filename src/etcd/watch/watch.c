@@ -298,7 +298,7 @@ static void await_present(struct rpc *r)
     }
     rpc_mark_input(r);
     if (service_allows(r->api->node, USE_WATCH, NULL))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
+        rpc_barrier(r, SERVICE_CAUGHT_UP, after_linearizable_barrier);
     else
         rpc_barrier(r, SERVICE_STALE, after_barrier);
 }

@@ -227,6 +227,7 @@ static void respond_with_result(struct response *a, const struct service_result 
         set_response(a, 409, r->text);
         break;
     case SERVICE_COMPACTED:
+    case SERVICE_STORES_DIFFER:
     case SERVICE_TOO_LONG:
     case SERVICE_FAILED:
         set_response(a, 500, r->text);

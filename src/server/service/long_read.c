@@ -235,7 +235,7 @@ bool long_read_await(struct long_read *l, struct node *n, enum service_consisten
     /* Only the leader can tell whether a member that lacks the revision is merely behind. */
     if (c == SERVICE_STALE && revision > l->reached) {
         long_read_close(l);
-        if (!open_after_barrier(l, n, SERVICE_LINEARIZABLE, r))
+        if (!open_after_barrier(l, n, SERVICE_CAUGHT_UP, r))
             return false;
     }
     if (long_read_has_reached(l, revision, r))

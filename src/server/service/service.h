@@ -88,6 +88,9 @@ enum service_consistency {
     /* Linearizable, and on a new leader the record also includes the last renewal of its TTL, as
      * service_time_left requires. This consistency is valid only for single-key reads. */
     SERVICE_WITH_RENEWALS,
+    /* Waits like a linearizable read, but also succeeds while the stores differ and no majority
+     * agrees (state/integrity.h). It is for backups, and for calls that return no keys. */
+    SERVICE_CAUGHT_UP,
     /* Does not contact the leader, but waits for the writes that this member has acknowledged to
      * clients. This consistency is valid only for single-key reads and for service_call_barrier. */
     SERVICE_SERIALIZABLE,
@@ -96,7 +99,7 @@ enum service_consistency {
 
 static inline bool service_is_linearizable(enum service_consistency c)
 {
-    return c == SERVICE_LINEARIZABLE || c == SERVICE_WITH_RENEWALS;
+    return c == SERVICE_LINEARIZABLE || c == SERVICE_WITH_RENEWALS || c == SERVICE_CAUGHT_UP;
 }
 
 /* Records that this member is passing the leader's response to a forwarded write on to its client.

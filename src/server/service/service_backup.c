@@ -121,7 +121,7 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
 
     if (b == NULL)
         return;
-    service_scan_barrier(n, c, deadline_ms, r);
+    service_scan_barrier(n, service_is_linearizable(c) ? SERVICE_CAUGHT_UP : c, deadline_ms, r);
     if (r->code == SERVICE_OK)
         write_file(b, scope, r);
     hand_out(b, out, r);
@@ -222,7 +222,7 @@ void service_scheduled_request(struct node *n, struct backup_request *out, struc
         service_stamp(n, &r->stamp);
         return;
     }
-    service_scan_barrier(n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r);
+    service_scan_barrier(n, SERVICE_CAUGHT_UP, SERVICE_DEADLINE_MS, r);
     if (r->code != SERVICE_OK)
         return;
     service_stamp(n, &r->stamp);

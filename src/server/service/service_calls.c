@@ -22,6 +22,7 @@
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 #include "store/kv/kv_store.h"
+#include "wire/txn.h"
 
 #define LEADERLESS_PAUSE_US (1000u * SERVICE_LEADERLESS_PAUSE_MS)
 
@@ -225,7 +226,7 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         prepare_auth(n, c, w);
         break;
     case SERVICE_RENEW:
-        prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
+        prepare(c, CALL_RENEW, SERVICE_CAUGHT_UP);
         copy_key(c, w->key);
         c->is_lease = w->is_lease;
         c->renewal =
@@ -310,6 +311,23 @@ static enum service_code may_begin(const struct shared *s, struct service_call *
     return SERVICE_LOST;
 }
 
+static bool returns_records(const struct entry *e)
+{
+    struct command command;
+    struct txn_step read;
+
+    CHECK(command_decode(entry_payload(e), &command) == 0);
+    return command.op == COMMAND_TXN && txn_take_read(&command.value, &read);
+}
+
+/* A read within a transaction is linearizable. Other writes continue, because they repair keys. */
+static enum service_code may_return_records(const struct shared *s, const struct entry *e)
+{
+    const enum service_code code = availability_for(s, USE_AGREED_DATA);
+
+    return code != SERVICE_OK && returns_records(e) ? code : SERVICE_OK;
+}
+
 static enum service_code begin_write(struct shared *s, struct service_call *c)
 {
     enum service_code code = SERVICE_OK;
@@ -320,6 +338,8 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
     if (s->lifecycle.phase == PHASE_JOINING)
         c->may_pause = false; /* it may take long until this server has a leader */
     code = may_begin(s, c);
+    if (code == SERVICE_OK)
+        code = may_return_records(s, c->entry);
     if (code == SERVICE_OK && c->changes_users)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
@@ -364,8 +384,10 @@ static enum service_code begin_local_read(struct shared *s, struct service_call 
 
 static enum service_code begin_linearizable_read(struct shared *s, struct service_call *c)
 {
-    const enum service_code code = availability_for(s, USE_READ);
+    enum service_code code = availability_for(s, USE_READ);
 
+    if (code == SERVICE_OK && c->consistency != SERVICE_CAUGHT_UP)
+        code = availability_for(s, USE_AGREED_DATA);
     if (code != SERVICE_OK)
         return code;
     if (c->wait_until != 0) /* before the read, so that no change falls between the two */

@@ -43,6 +43,8 @@ enum service_code {
     SERVICE_CONFLICT,    /* the current state forbids the request; see `text` */
     /* This member's store is corrupt or has diverged, and is not in use; `text` says why. */
     SERVICE_QUARANTINED,
+    /* The members' stores differ, and no majority agrees; not applied. A stale read may succeed. */
+    SERVICE_STORES_DIFFER,
     /* This member was restored from a backup, but has found that the old cluster is still running.
      * The member therefore serves no keys (state/split_brain.h). */
     SERVICE_RESTORED_APART,
@@ -129,6 +131,7 @@ enum service_use {
     USE_LEADER,             /* GET /leader, by which load balancers route writes */
     USE_CONNECTION,         /* keeping gRPC clients, which may know a better server */
     USE_DEADLINE_EXTENSION, /* letting a proposed write exceed its deadline */
+    USE_AGREED_DATA,        /* returning this store's data as the cluster's, unlike a stale read */
     SERVICE_USES
 };
 

@@ -303,6 +303,11 @@ static const struct reason reasons[] = {
                  [USE_READYZ] = SERVICE_NOT_READY,
                  [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
+    {.holds = integrity_is_undecided,
+     .message = "the members' stores differ, and no majority agrees: see raftd-recovery(7), DATA CORRUPTION",
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_AGREED_DATA] = SERVICE_STORES_DIFFER}},
+
     {.holds = pauses_proposals,
      .message = "the leader pauses",
      .forbids = {[USE_PROPOSAL] = SERVICE_NO_LEADER,

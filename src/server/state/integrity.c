@@ -196,6 +196,7 @@ struct agreement {
     unsigned with_us;       /* they agreed with the leader there, or later where the difference was
                              * the same */
     unsigned with_us_since; /* or at a later index */
+    unsigned pending;       /* they have not been compared there or later */
 };
 
 static bool is_majority(const struct shared *s, unsigned voters)
@@ -222,7 +223,7 @@ static struct agreement count_voters(const struct shared *s, const struct report
             t.with_us++;
             t.with_us_since++;
         } else if (p == NULL || !counts(s, &p->reported)) {
-            continue;
+            t.pending++;
         } else if (distance(&p->reported) == distance(o)) {
             t.with_it++;
         } else if (distance(&p->reported) == 0 && p->reported.index >= o->index) {
@@ -231,6 +232,8 @@ static struct agreement count_voters(const struct shared *s, const struct report
             if (agreed_at != 0 && agreed_at <= o->last)
                 t.with_us++;
             t.with_us_since++;
+        } else if (distance(&p->reported) == 0) {
+            t.pending++;
         }
     }
     return t;
@@ -240,6 +243,26 @@ bool integrity_is_disputed(const struct shared *s)
 {
     for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
         if (!p->non_member && differs(s, p) && !is_majority(s, count_voters(s, &p->reported).with_us_since))
+            return true;
+    return false;
+}
+
+/* A majority that agrees must not be interrupted only because its reports arrive later. */
+static bool may_find_majority(const struct shared *s, const struct reported_hash *o)
+{
+    const struct agreement t = count_voters(s, o);
+
+    return is_majority(s, t.with_us_since + (o->apart < INTEGRITY_PATIENCE ? t.pending : 0));
+}
+
+bool integrity_is_undecided(const struct shared *s)
+{
+    if (!raft_is_leader(s->raft))
+        return s->integrity.undecided_term != 0 && s->integrity.undecided_term == raft_current_term(s->raft);
+    if (s->integrity.quarantined) /* it is decided against this leader */
+        return false;
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        if (!p->non_member && differs(s, p) && !may_find_majority(s, &p->reported))
             return true;
     return false;
 }
@@ -268,6 +291,8 @@ static void judge(struct shared *s, struct peer *p)
             o->agreed[i] = other->last;
     }
     t = count_voters(s, o);
+    if (is_majority(s, t.with_us_since))
+        o->apart = 0;
     if (is_majority(s, t.with_it)) {
         snprintf(reason, sizeof reason, "%u voters have a different hash: index=%llu hash=%016llx theirs=%016llx",
                  t.with_it, (unsigned long long)o->index, (unsigned long long)o->ours, (unsigned long long)o->theirs);
@@ -275,7 +300,7 @@ static void judge(struct shared *s, struct peer *p)
     } else if (is_majority(s, t.with_us) || BROKEN(LEADER_IS_RIGHT)) {
         log_difference(p, "verdict=\"it is sent a snapshot\"");
         o->owed = true;
-    } else if (o->apart >= INTEGRITY_PATIENCE && !is_majority(s, t.with_us_since)) {
+    } else if (o->apart >= INTEGRITY_PATIENCE) {
         log_difference(p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale on each member to "
                           "detect corruption; then rewrite the keys that differ, or remove the member that is wrong: "
                           "raftd-recovery(7), DATA CORRUPTION\"");
@@ -343,7 +368,11 @@ enum err integrity_reported(struct shared *s, const struct hello *h, const struc
 
     if (r->from != h->from || r->to != s->self.id)
         return ERR_MALFORMED;
-    if (!raft_is_leader(s->raft) || r->term != raft_current_term(s->raft))
+    if (r->term != raft_current_term(s->raft))
+        return 0;
+    if (r->from == raft_leader(s->raft))
+        s->integrity.undecided_term = r->quarantined ? r->term : 0;
+    if (!raft_is_leader(s->raft))
         return 0;
     if (p != NULL && !p->non_member)
         take_report(&s->integrity, r, &p->reported);
@@ -378,12 +407,36 @@ raft_time integrity_due(const struct shared *s, const struct peer *p)
     /* A non-member may lead: a member without a store may have lost the configurations, too. */
     if (s->lifecycle.phase != PHASE_SERVING)
         return RAFT_NEVER;
+    if (raft_is_leader(s->raft) && p->reported.knows_undecided != integrity_is_undecided(s))
+        return 0;
     return p->reported.owed ? 0 : p->reported.report_at;
+}
+
+/* Any report may be lost, so once the comparison was undecided, the leader reports for the rest of
+ * its term. Returns false before that. */
+static bool fill_report_of_leader(const struct shared *s, struct reported_hash *o, struct hash_report *report)
+{
+    o->knows_undecided = integrity_is_undecided(s);
+    if (o->knows_undecided)
+        o->undecided_term = report->term;
+    report->quarantined = o->knows_undecided;
+    return o->undecided_term == report->term;
+}
+
+/* Returns false if the store has nothing to report yet. */
+static bool fill_report_of_follower(const struct shared *s, struct hash_report *report)
+{
+    const struct integrity *g = &s->integrity;
+
+    report->quarantined = g->quarantined;
+    /* In quarantine: the least index of the snapshot, whatever the store has. */
+    report->applied = g->quarantined ? (struct hash_at){raft_status(s->raft).applying, 0} : g->last;
+    report->checkpoint = g->checkpoints[g->last.index / INTEGRITY_STEP % INTEGRITY_CHECKPOINTS];
+    return g->last.index != 0 || g->quarantined;
 }
 
 bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_type *type, struct bytes *frame)
 {
-    const struct integrity *g = &s->integrity;
     struct reported_hash *o = &p->reported;
     struct raft_status status = raft_status(s->raft);
     struct hash_report report = {.from = s->self.id, .to = p->id, .term = status.term, .version = INTEGRITY_VERSION};
@@ -398,12 +451,12 @@ bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_
         return true;
     }
     o->report_at = now + s->report_ms;
-    if (status.leader != p->id || (g->last.index == 0 && !g->quarantined))
+    if (status.role == RAFT_LEADER) {
+        if (!fill_report_of_leader(s, o, &report))
+            return false;
+    } else if (status.leader != p->id || !fill_report_of_follower(s, &report)) {
         return false;
-    report.quarantined = integrity_is_quarantined(s);
-    /* In quarantine: the least index of the snapshot, whatever the store has. */
-    report.applied = report.quarantined ? (struct hash_at){status.applying, 0} : g->last;
-    report.checkpoint = g->checkpoints[g->last.index / INTEGRITY_STEP % INTEGRITY_CHECKPOINTS];
+    }
     *type = FRAME_HASH;
     hash_report_encode(&report, frame);
     return true;

@@ -8,7 +8,8 @@
  * - If a majority agrees with the leader, a member that differs is notified of the mismatch.
  * - If the leader differs from a majority, it quarantines its own store and transfers leadership.
  * - If no majority agrees on a hash, nobody can tell which store is correct. With two voters, every
- *   mismatch is of this kind. All members continue with their stores, and the operator is notified.
+ *   mismatch is of this kind. The comparison is "undecided", which the leader tells its followers.
+ *   All members refuse linearizable reads, but accept the writes that repair the stores.
  *   The leader sends no snapshots, because a copy of a wrong store would add a vote for the wrong
  *   hash. For the same reason, a new snapshot file is not sent until all members have reported.
  *
@@ -53,7 +54,8 @@ struct reported_hash {
      * after `from`, at which shared.peers[i] was found to have the same hash as this member. It is
      * 0 if there is no such index. */
     raft_index agreed[RAFT_MEMBERS_MAX];
-    /* The number of consecutive reports whose hash differed from this member's. */
+    /* The number of consecutive reports whose hash differed from this member's, since a majority
+     * last agreed with this member. */
     unsigned apart;
     bool quarantined; /* true if the peer has quarantined its store */
     /* If `quarantined` is set, the lowest index that a snapshot must have to replace the peer's
@@ -63,9 +65,13 @@ struct reported_hash {
      * flag. */
     bool owed;
     bool logged; /* true if the difference has been logged */
-    /* If the peer is the leader, the time at which this member next sends it a hash report. The
-     * peer's sender task writes this field. */
+    /* The peer's sender task writes the remaining fields. This one is the time at which this member
+     * next sends the peer a hash report, if one of them is the leader. */
     raft_time report_at;
+    /* Whether this leader has last told the peer that the comparison is undecided, and the last
+     * term in which it was. */
+    bool knows_undecided;
+    raft_term undecided_term;
 };
 
 struct integrity {
@@ -77,6 +83,8 @@ struct integrity {
      * cannot be rebuilt from the log, because the log no longer begins at the first entry. */
     bool empty;
     char reason[KV_REASON_MAX]; /* the reason for the quarantine, for the log and the status */
+    /* The term whose leader currently reports that the comparison is undecided, or 0. */
+    raft_term undecided_term;
     /* The hash after the last applied entry; its index is 0 if it is not known yet. */
     struct hash_at last;
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
@@ -121,6 +129,9 @@ const char *integrity_advice(const struct shared *s);
 /* Returns whether this leader's store may be wrong: a member's store differs, and no majority
  * agrees with the leader. */
 bool integrity_is_disputed(const struct shared *s);
+/* Returns whether the leader's store is disputed, and further reports are not expected to settle
+ * the dispute. No store is then known to be right. A follower learns this from its leader. */
+bool integrity_is_undecided(const struct shared *s);
 /* Returns the comparison result for the member `id`, which may be this member, and sets *index to
  * the index of the comparison. Only the leader knows the results of other members. */
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index);

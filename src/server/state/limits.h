@@ -261,8 +261,8 @@ constexpr unsigned INTEGRITY_RECENT = 256;
 /* Maximum number of bytes of a corrupt record's key that a log line shows. */
 constexpr size_t INTEGRITY_KEY_LOGGED_BYTES = 64;
 
-/* Number of consecutive hash mismatches with one member after which the leader logs that no
- * majority agrees on a hash. By then all voters have had time to report. */
+/* Number of consecutive hash mismatches with one member after which the leader concludes that
+ * no majority agrees on a hash. By then all voters have had time to report. */
 constexpr unsigned INTEGRITY_PATIENCE = 3;
 
 /* ---- scheduled backups ---- */

@@ -71,21 +71,40 @@ disputed() {
     [[ $body == *'"map_agrees":false'* ]] && cat "$dir"/node.[12].log | grep -q 'no majority has either hash'
 }
 
+refuses_read() {
+    look "$1" /db/pair-3
+    [[ $body == *'stores differ'*'add ?stale'* ]]
+}
+
 start_cluster 2 "${limits[@]}"
 
-# If the stores of two voters differ there is no majority: both continue, and an operator repairs it
-# as raftd-recovery(7) says.
+# If the stores of two voters differ there is no majority: both refuse linearizable reads, and an
+# operator repairs it as raftd-recovery(7) says.
 equals "writes" 20 "$(put_many 1 pair 1 20)"
 corrupt_follower value pair-3 evil
 eventually "there is no majority for either store" 30 disputed
 for n in 1 2; do
-    check "member $n continues" trusts $n
-    answers GET $n '/backup?stale' 200
+    eventually "member $n refuses a read" 10 refuses_read $n
+    for path in /db/ /history/pair-3 /readyz /readyz/data_corruption; do answers GET $n $path 503; done
+    for path in '/db/pair-3?stale' '/db/?stale' '/backup?stale' /backup /livez; do answers GET $n "$path" 200; done
+    answers POST $n /v3/kv/range 500 -d '{"key":"YQ=="}'
+    matches "the error is etcd's, with advice" '"code":15,.*corrupt cluster.*DATA CORRUPTION' "$body"
+    answers POST $n /v3/kv/range 200 -d '{"key":"YQ==","serializable":true}'
+    answers POST $n /v3/kv/txn 500 -d '{"success":[{"request_put":{"key":"Yg=="}},{"request_range":{"key":"YQ=="}}]}'
+    answers POST $n /v3/kv/put 200 -d '{"key":"YQ=="}'
+    answers POST $n /v3/kv/deleterange 200 -d '{"key":"YQ=="}'
+    answers POST $n /v3/cluster/member/list 200 -d '{"linearizable":true}'
 done
+answers PUT "$(leader)" '/db/lock?ttl=1h' 201 -d held
+answers PATCH "$(leader)" /db/lock 204
 equals "what differs is written again" 1 "$(put_many "$(leader)" pair 3 3)"
 equals "and then another key" 1 "$(put_many "$(leader)" later 1 1)"
 answers POST "$(leader)" /v3/kv/compaction 200 -d "{\"revision\":$(number_of "$(leader)" applied)}"
 eventually "and the stores are equal" 20 same_hash 1 2
+for n in 1 2; do
+    eventually "member $n is ready again" 10 trusts $n
+    answers GET $n /db/pair-3 200
+done
 corrupt_follower sum
 eventually "the member listens" 20 listens "$victim"
 eventually "again there is no majority" 30 disputed
