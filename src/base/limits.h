@@ -188,8 +188,10 @@ constexpr size_t UPLOAD_REMOTE_NAME_SIZE = 128;
 /* Nesting depth at which the check ends without a result. libyaml's time for each token grows with
  * the depth. */
 constexpr unsigned YAML_CHECK_DEPTH_MAX = 100;
-/* Maximum number of %TAG directives in a text that is checked. libyaml's time grows with the square
- * of their number. */
-constexpr unsigned YAML_CHECK_DIRECTIVES_MAX = 100;
+/* Maximum number of %TAG directives of one document, and the maximum length of each. A text that
+ * exceeds either is not parsed. libyaml's time grows with the square of their number, and it copies
+ * a directive's prefix for each node that has the tag. */
+constexpr unsigned YAML_DIRECTIVES_MAX = 100;
+constexpr size_t YAML_DIRECTIVE_MAX_BYTES = 1000;
 
 #endif

@@ -12,22 +12,57 @@ struct walk {
     void *anchors; /* a search tree of the document's anchor names */
 };
 
-static size_t count_occurrences(struct view text, const char *word)
+static size_t line_at(struct view text, size_t offset)
 {
-    size_t count = 0;
+    size_t line = 1;
 
-    for (size_t at = 0; at < text.size; at++)
-        if (view_starts_with(view_of(text.data + at, text.size - at), view_of_text(word)))
-            count++;
-    return count;
+    CHECK(offset <= text.size);
+    for (size_t at = 0; at < offset; at++)
+        line += text.data[at] == '\n';
+    return line;
+}
+
+static bool is_line_break(uint8_t byte)
+{
+    return byte == '\n' || byte == '\r';
+}
+
+/* libyaml also begins a line after a byte order mark, and after three characters beyond ASCII. */
+static bool may_begin_line(struct view text, size_t at)
+{
+    return at == 0 || is_line_break(text.data[at - 1]) || text.data[at - 1] >= 0x80;
+}
+
+static bool is_long_directive(struct view rest)
+{
+    for (size_t at = 0; at <= YAML_DIRECTIVE_MAX_BYTES; at++)
+        if (at == rest.size || is_line_break(rest.data[at]))
+            return false;
+    return true;
+}
+
+size_t yaml_syntax_find_excess_directive(struct view text)
+{
+    unsigned count = 0;
+
+    for (size_t at = 0; at < text.size; at++) {
+        const struct view rest = view_of(text.data + at, text.size - at);
+
+        if (is_line_break(rest.data[0]) && view_starts_with(view_of(rest.data + 1, rest.size - 1), view_of_text("---")))
+            count = 0;
+        if (!may_begin_line(text, at) || !view_starts_with(rest, view_of_text("%TAG")))
+            continue;
+        count++;
+        if (count > YAML_DIRECTIVES_MAX || is_long_directive(rest))
+            return line_at(text, at);
+    }
+    return 0;
 }
 
 static size_t find_line(const yaml_parser_t *parser, struct view text)
 {
-    if (parser->error == YAML_READER_ERROR) {
-        CHECK(parser->problem_offset <= text.size);
-        return count_occurrences(view_of(text.data, parser->problem_offset), "\n") + 1;
-    }
+    if (parser->error == YAML_READER_ERROR)
+        return line_at(text, parser->problem_offset);
     /* libyaml notices a missing quote or colon only later. The context is where the text began. */
     const bool is_late =
         strstr(parser->problem, "end of stream") != NULL || strstr(parser->problem, "expected ':'") != NULL;
@@ -115,7 +150,7 @@ bool yaml_syntax_find_fault(struct view text, struct yaml_fault *out)
     struct walk w = {};
     yaml_parser_t parser;
 
-    if (text.size == 0 || count_occurrences(text, "%TAG") > YAML_CHECK_DIRECTIVES_MAX)
+    if (text.size == 0 || yaml_syntax_find_excess_directive(text) != 0)
         return false;
     CHECK_ALLOC(yaml_parser_initialize(&parser));
     yaml_parser_set_input_string(&parser, text.data, text.size);

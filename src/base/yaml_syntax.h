@@ -14,6 +14,10 @@ struct yaml_fault {
     const char *problem; /* a constant, so it never quotes the text */
 };
 
+/* Returns the line of the first %TAG directive that exceeds a limit (limits.h), or 0 if none does.
+ * libyaml would need quadratic time for such a text, so call this before any parser. */
+size_t yaml_syntax_find_excess_directive(struct view text);
+
 /* Returns false if there is no error before the end of the text, or before the text exceeds a limit
  * of the check (limits.h). Any number of documents and any tags are valid. */
 bool yaml_syntax_find_fault(struct view text, struct yaml_fault *out);

@@ -65,13 +65,25 @@ END_TEST
 /* libyaml would need quadratic time to reach the error in these texts. */
 START_TEST(the_check_ends_at_its_limits)
 {
-    static const char *const rows[][2] = {{"a.json", "["}, {"a.yaml", "["}, {"a.yaml", "%TAG ! !\n"}};
+    /* The key, the beginning of the value, a part that is repeated, and the end. */
+    static const char *const rows[][4] = {
+        {"a.json", "", "[", ""},
+        {"a.yaml", "", "[", ""},
+        {"a.yaml", "", "%TAG ! !\n", ""},
+        {"a.yaml", "", "%TAG ! !\r", ""},
+        {"a.yaml", "", "%TAG ! ! #\u2028", ""},
+        {"a.yaml", "", "%TAG ! ! # \u00e9---\n", ""},
+        {"a.yaml", "%TAG !a! tag:", "x", "\n---\n[!a!b , !a!b "},
+        {"a.yaml", "\ufeff%TAG ! tag:", "x", "\n---\n[!b , !b "},
+    };
 
     for (size_t i = 0; i < countof(rows); i++) {
         struct bytes value = {.limit = BYTES_NO_LIMIT};
 
+        bytes_append_text(&value, rows[i][1]);
         for (int count = 0; count < 3000; count++)
-            bytes_append_text(&value, rows[i][1]);
+            bytes_append_text(&value, rows[i][2]);
+        bytes_append_text(&value, rows[i][3]);
         const struct why fault = fault_of(rows[i][0], bytes_view(&value));
         ck_assert_str_eq(fault.text, "");
         bytes_clear(&value);
@@ -79,5 +91,17 @@ START_TEST(the_check_ends_at_its_limits)
 }
 END_TEST
 
+START_TEST(only_the_directives_of_one_document_count)
+{
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
+
+    for (int count = 0; count < 200; count++)
+        bytes_append_text(&value, "%TAG !a! tag:a\n---\nb: !a!c image:%TAG%\n...\n");
+    bytes_append_text(&value, "---\n*d");
+    const struct why fault = fault_of("a.yaml", bytes_view(&value));
+    ck_assert_str_eq(fault.text, "not valid YAML, at line 802: found an alias without an anchor");
+}
+END_TEST
+
 TEST_MAIN("syntax", a_fault_has_its_line_and_never_quotes_the_value, valid_values_and_other_names_have_no_fault,
-          the_check_ends_at_its_limits)
+          the_check_ends_at_its_limits, only_the_directives_of_one_document_count)

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/yaml_syntax.h"
 #include "cmd/as_etcd/flags.h"
 #include "cmd/limits.h"
 #include "net/tls.h"
@@ -348,7 +349,8 @@ static enum err read_document(struct config *c, struct why *why)
 }
 
 /* The time that libyaml needs to load a document grows with the square of its depth, and of the
- * number of its anchors. This pass stops at either limit. It leaves syntax errors to the loader. */
+ * number of its anchors or directives. This pass stops at any of the limits. It leaves syntax
+ * errors to the loader. */
 static enum err check_shape(struct config *c, struct view text, struct why *why)
 {
     yaml_parser_t parser;
@@ -357,6 +359,9 @@ static enum err check_shape(struct config *c, struct view text, struct why *why)
     bool has_ended = false;
     enum err err = 0;
 
+    c->line = yaml_syntax_find_excess_directive(text);
+    if (c->line != 0)
+        return why_set(why, ERR_INVALID, "the %%TAG directives are too many or too long: remove them");
     CHECK_ALLOC(yaml_parser_initialize(&parser));
     yaml_parser_set_input_string(&parser, text.data, text.size);
     while (err == 0 && !has_ended && yaml_parser_parse(&parser, &event)) {

@@ -4,17 +4,21 @@
 #include <yaml.h>
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "base/text.h"
 #include "base/yaml_syntax.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
 #include "ctl/limits.h"
 
+static_assert(IMPORT_DEPTH_MAX < YAML_CHECK_DEPTH_MAX, "only a skipped document reaches the second limit");
+
 struct parser {
     struct tree *tree;
     yaml_parser_t yaml;
     yaml_event_t event;
-    size_t line; /* where the event starts */
+    size_t line;    /* where the event starts */
+    unsigned depth; /* of the event, even in a document that is skipped */
     struct definitions anchors;
 };
 
@@ -42,6 +46,10 @@ static yaml_event_type_t next_event(struct parser *p)
     if (!yaml_parser_parse(&p->yaml, &p->event))
         refuse_syntax(p);
     p->line = p->event.start_mark.line + 1;
+    p->depth += p->event.type == YAML_SEQUENCE_START_EVENT || p->event.type == YAML_MAPPING_START_EVENT;
+    p->depth -= p->event.type == YAML_SEQUENCE_END_EVENT || p->event.type == YAML_MAPPING_END_EVENT;
+    if (p->depth > YAML_CHECK_DEPTH_MAX)
+        refuse(p, "this document is nested too deeply to be skipped: remove it");
     return p->event.type;
 }
 
@@ -229,8 +237,11 @@ const struct tree_node *import_parse_yaml(struct tree *t)
 {
     struct parser p = {.tree = t};
     const struct tree_node *root = NULL;
+    const size_t excess_line = yaml_syntax_find_excess_directive(view_of_text(t->source.text));
     uint64_t documents = 0;
 
+    if (excess_line != 0)
+        source_refuse(&t->source, excess_line, "the %%TAG directives are too many or too long: remove them");
     CHECK_ALLOC(yaml_parser_initialize(&p.yaml));
     yaml_parser_set_input_string(&p.yaml, (const yaml_char_t *)t->source.text, strlen(t->source.text));
     while (next_event(&p) != YAML_STREAM_END_EVENT) {

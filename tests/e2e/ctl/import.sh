@@ -326,6 +326,9 @@ doubling() {
 refuses yaml '[0-9]+' 'limited to 500000 keys' < <(doubling x)
 refuses yaml '[0-9]+' 'aliases expand' < <(doubling '[]')
 refuses yaml 1 'limited to 63 MiB' < <(doubling "$(printf %01000000d 0)" | sed -n 1,8p)
+refuses yaml 1 'TAG directives' < <(printf '%%TAG ! %02000d\n---\na: 1' 0)
+refuses yaml 101 'TAG directives' < <(seq -f '%%TAG !a%g! b' 200)
+gives 2 'too deeply to be skipped' import -all -format yaml -document 2 <(printf '[%.0s' {1..200})
 refuses env '[0-9]+' 'value is larger' < <(echo A0=x && for n in {0..40}; do echo "A$((n + 1))=\${A$n}\${A$n}"; done)
 refuses env 1 'longer than 4096' < <(printf A%04090d=1 0)
 gives 2 'larger than 126 MiB' import -prefix web/refused/ -format env /dev/zero
