@@ -94,6 +94,7 @@ static struct client *client_new(struct loop *l, const struct listener *listener
     c->state = CLIENT_RECEIVING;
     c->socket.fd = fd;
     c->socket.progress_ms = l->now_ms;
+    c->awaited_ms = l->now_ms;
     bytes_init(&c->socket.output, BYTES_NO_LIMIT);
     c->source = (struct event_source){.ready = on_event, .owner = c};
     TAILQ_INSERT_TAIL(&l->clients->all, c, link);
@@ -206,8 +207,8 @@ static void begin_lingering(struct client *c, unsigned pause_ms)
 {
     request_release(c);
     c->state = CLIENT_LINGERING;
-    c->linger.began_ms = c->loop->now_ms;
-    c->linger.pause_ms = pause_ms;
+    c->awaited_ms = c->loop->now_ms;
+    c->linger_pause_ms = pause_ms;
     c->socket.progress_ms = c->loop->now_ms;
     if (c->socket.tls != NULL)
         tls_finish(c->socket.tls);

@@ -82,10 +82,10 @@ struct client {
     struct relay *relay;          /* the connection to the request's worker (relay.h), or NULL */
     struct stream *stream;        /* the open-ended response, in CLIENT_STREAMING and CLIENT_LENT */
     struct http2 *http2;          /* the HTTP/2 session, in CLIENT_HTTP2 */
-    struct {
-        uint64_t began_ms;
-        unsigned pause_ms; /* in CLIENT_LINGERING, close after this long without input */
-    } linger;
+    /* When the server began to wait for the client: for a request, for a body that it has asked
+     * for, or for the end of the input. */
+    uint64_t awaited_ms;
+    unsigned linger_pause_ms; /* in CLIENT_LINGERING, close after this long without input */
 
     struct event_source source;
     struct garbage garbage;
@@ -164,5 +164,8 @@ void clients_tick(struct clients *all);
 /* Returns whether the client has no request, and has been silent for `silent_ms`, so that it may be
  * closed to free its descriptor. */
 bool client_is_dispensable(const struct client *c, unsigned silent_ms);
+/* Returns whether the server has been waiting for input for `grace_ms`, in which the client has
+ * sent nothing or only a trickle. No request of such a client is running. */
+bool client_keeps_waiting(const struct client *c, unsigned grace_ms);
 
 #endif

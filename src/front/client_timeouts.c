@@ -1,5 +1,6 @@
 /* Ends the connections of clients that are too slow, or idle for too long (struct http_limits),
  * or whose certificates have lapsed. */
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
 #include <sys/socket.h>
@@ -10,6 +11,7 @@
 #include "front/limits.h"
 #include "front/relay.h"
 #include "front/stream_private.h"
+#include "net/socket.h"
 
 static bool is_silent_for(const struct client *c, unsigned ms)
 {
@@ -23,6 +25,30 @@ bool client_is_dispensable(const struct client *c, unsigned silent_ms)
     if (c->state != CLIENT_RECEIVING && c->state != CLIENT_LINGERING && !is_idle_http2)
         return false;
     return is_silent_for(c, silent_ms);
+}
+
+static bool is_awaited(const struct client *c)
+{
+    if (c->state == CLIENT_DEFERRED)
+        return c->request->is_gathering;
+    if (c->state == CLIENT_HTTP2)
+        return http2_awaits_request(c);
+    return c->state == CLIENT_RECEIVING || c->state == CLIENT_LINGERING;
+}
+
+static bool is_overdue(const struct client *c, unsigned grace_ms)
+{
+    if (!is_awaited(c))
+        return client_is_dispensable(c, grace_ms);
+    if (is_silent_for(c, grace_ms))
+        return true;
+    return c->loop->now_ms >= c->awaited_ms + grace_ms + c->arrival.bytes / HTTP_BYTES_A_MS;
+}
+
+/* Unread input shows that the delay is the event loop's own. */
+bool client_keeps_waiting(const struct client *c, unsigned grace_ms)
+{
+    return is_overdue(c, grace_ms) && socket_await(c->socket.fd, POLLIN, socket_wait_for(0, -1)) == ERR_TIMEOUT;
 }
 
 /* The reset frees the unread response, which the kernel would keep after an ordinary close. */
@@ -178,8 +204,8 @@ static void tick_http2(struct client *c)
 
 static void tick_lingering(struct client *c)
 {
-    const bool is_over = c->loop->now_ms >= c->linger.began_ms + c->loop->http->limits.body_ms;
-    const unsigned pause_ms = is_closing(c) ? MIN(c->linger.pause_ms, HTTP_PARTING_MS) : c->linger.pause_ms;
+    const bool is_over = c->loop->now_ms >= c->awaited_ms + c->loop->http->limits.body_ms;
+    const unsigned pause_ms = is_closing(c) ? MIN(c->linger_pause_ms, HTTP_PARTING_MS) : c->linger_pause_ms;
 
     if (is_over || is_silent_for(c, pause_ms))
         client_close(c);

@@ -231,6 +231,7 @@ void http_body_request(struct http_request *r)
     if (r->is_gathering)
         return;
     r->is_gathering = true;
+    r->client->awaited_ms = r->client->loop->now_ms;
     if (r->head.expects_continue)
         client_write(r->client, view_of_text(HTTP_CONTINUE));
     r->head.expects_continue = false;
@@ -263,6 +264,7 @@ void http1_await_next(struct client *c)
     struct bytes *input = &c->request->input;
 
     c->state = CLIENT_RECEIVING;
+    c->awaited_ms = c->loop->now_ms;
     c->arrival.awaits = ARRIVAL_NOTHING;
     bytes_consume(input, c->arrival.gathered);
     if (input->size == 0)

@@ -200,6 +200,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
     s = xmalloc(sizeof *s); /* calloc bypasses the thread's cache */
     *s = (struct http2_stream){.connection = h, .id = frame->hd.stream_id};
     LIST_INSERT_HEAD(&h->streams, s, link);
+    h->client->awaited_ms = h->client->loop->now_ms;
     nghttp2_session_set_stream_user_data(session, s->id, s);
     s->state = h->protocol->open(h->client->listener->http2.context, s);
     return 0;
@@ -362,6 +363,20 @@ bool http2_only_waits(const struct client *c)
             return false;
     }
     return http2_has_streams(c);
+}
+
+bool http2_awaits_request(const struct client *c)
+{
+    const struct http2_protocol *protocol = c->http2->protocol;
+    bool awaits = false;
+
+    for (const struct http2_stream *s = LIST_FIRST(&c->http2->streams); s != NULL; s = LIST_NEXT(s, link)) {
+        if (protocol->awaits_request(s->state))
+            awaits = true;
+        else if (!protocol->is_waiting(s->state))
+            return false;
+    }
+    return awaits;
 }
 
 bool http2_tick(struct client *c)

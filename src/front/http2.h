@@ -44,6 +44,8 @@ struct http2_protocol {
     bool (*tick)(void *state);
     /* Returns whether the stream may last for ever, and its client can safely begin it again. */
     bool (*is_waiting)(const void *state);
+    /* Returns whether nothing has run yet, because the client has not sent its whole request. */
+    bool (*awaits_request)(const void *state);
     /* Called when the stream is freed, because the protocol has finished or refused it, or the
      * client has disconnected. */
     void (*close)(void *state);

@@ -15,6 +15,8 @@ bool http2_advance(struct client *c);
 bool http2_has_streams(const struct client *c);
 /* Returns whether the connection has streams, and each of them only waits. */
 bool http2_only_waits(const struct client *c);
+/* Returns whether a stream lacks part of its request, and the other streams only wait. */
+bool http2_awaits_request(const struct client *c);
 /* Checks timeouts. Returns false if the client is too slow on one of its streams. */
 bool http2_tick(struct client *c);
 /* Tells the client to open no more streams, and ends the connection when the open streams

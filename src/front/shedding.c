@@ -74,6 +74,15 @@ static void shed(struct client *c)
         client_close(c);
 }
 
+/* After GOAWAY, a gRPC client can repeat a call that crosses the close [RFC 9113 6.8]. */
+static void disconnect(struct client *c)
+{
+    if (c->state == CLIENT_HTTP2)
+        shed(c);
+    else
+        client_close(c);
+}
+
 /* ---- room for new connections ---- */
 
 static unsigned victims_max(const struct http *h)
@@ -91,7 +100,7 @@ static bool close_idle(struct loop *l)
         struct client *next = TAILQ_NEXT(c, link);
 
         if (client_is_dispensable(c, l->http->limits.pressed_ms)) {
-            client_close(c);
+            disconnect(c);
             closed++;
         }
         c = next;
@@ -100,20 +109,15 @@ static bool close_idle(struct loop *l)
     return closed > 0;
 }
 
-/* A pool that uses each of its connections every second has neither an idle nor a waiting one. */
-static bool is_between_requests(const struct client *c)
-{
-    if (c->state == CLIENT_RECEIVING && (!c->socket.has_received || c->arrival.awaits != ARRIVAL_NOTHING))
-        return false;
-    return client_is_dispensable(c, HTTP_PARTING_MS);
-}
-
 static unsigned victims_of(const struct http *h, const struct tenant *t)
 {
     return MIN(victims_max(h), howmany(t->connections, HTTP_VICTIMS_SHARE_DIVISOR));
 }
 
-/* The tenant is freed with its last client, so only the clients are used after the first step. */
+/* It cannot wait until a connection counts as idle: a pool may use each one every second, and a
+ * queue of silent connections would advance by only one set in that time.
+ *
+ * The tenant is freed with its last client, so only the clients are used after the first step. */
 static bool shed_from(struct loop *l, const struct tenant *t)
 {
     const unsigned wanted = victims_of(l->http, t);
@@ -126,8 +130,8 @@ static bool shed_from(struct loop *l, const struct tenant *t)
         if (may_shed(c)) {
             shed(c);
             ended++;
-        } else if (is_between_requests(c)) {
-            client_close(c);
+        } else if (client_keeps_waiting(c, HTTP_PARTING_MS)) {
+            disconnect(c);
             ended++;
         }
         c = next;

@@ -659,6 +659,15 @@ bool rpc_is_endless(const struct rpc *r)
     return rpc_takes_many_requests(r) || r->method->may_wait_for_ever;
 }
 
+bool rpc_awaits_request(const struct rpc *r)
+{
+    if (r->method == NULL)
+        return !rpc_has_ended(r);
+    if (rpc_takes_many_requests(r) || r->execution.has_request)
+        return false;
+    return rpc_is_idle(r) && !r->input.has_ended && !r->execution.claim.is_waiting;
+}
+
 /* A stopping server cannot wait for an endless RPC. */
 static bool must_yield_to_stop(const struct rpc *r)
 {

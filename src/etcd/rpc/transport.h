@@ -134,6 +134,8 @@ bool rpc_has_output(const struct rpc *r);
 
 /* Returns whether the RPC has no end of its own, such as a stream or a wait for a lock. */
 bool rpc_is_endless(const struct rpc *r);
+/* Returns whether the RPC has not run, and only waits for the client to send its request. */
+bool rpc_awaits_request(const struct rpc *r);
 /* Checks the RPC's timeouts. Returns false if the client sends or reads too slowly. The RPC may
  * have been closed when this function returns. */
 bool rpc_tick(struct rpc *r);

@@ -287,6 +287,13 @@ static bool is_waiting(const void *state)
     return rpc_is_endless(s->rpc);
 }
 
+static bool awaits_request(const void *state)
+{
+    const struct grpc_stream *s = state;
+
+    return rpc_awaits_request(s->rpc);
+}
+
 static void on_close(void *state)
 {
     struct grpc_stream *s = state;
@@ -305,6 +312,7 @@ const struct http2_protocol etcd_grpc_protocol = {
     .read = on_read,
     .tick = on_tick,
     .is_waiting = is_waiting,
+    .awaits_request = awaits_request,
     .close = on_close,
 };
 

@@ -4,13 +4,16 @@ import hashlib
 import json
 import os
 import re
+import socket
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
-from cases import PORTS, case, connect, plain, run, same, until
+from cases import PORTS, TIMEOUT, case, connect, plain, run, same, until
 from client import Gateway, Grpc, failure, fresh
 
 PORT, LIMIT, UNAVAILABLE = PORTS[0], 60, 14
+HEADERS, SETTINGS, GOAWAY = 1, 4, 7  # types of HTTP/2 frames
 
 
 def token(name):
@@ -106,6 +109,92 @@ def only_the_largest_holder_loses(leak):
         same(plain(PORT, "GET", "/livez").status, 200)
         same(plain(PORT, "PUT", f"/db/{key}", b"new", bearer("modest")).status, 201)
         same(oldest.getresponse().read(), b"new")
+
+
+def frame(kind, payload=b"", flags=0, stream=0):
+    return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+
+def frame_types(link):
+    """Reads until the connection ends."""
+    with link.makefile("rb") as frames:
+        while head := frames.read(9):
+            frames.read(int.from_bytes(head[:3], "big"))
+            yield head[3]
+
+
+def open_with(held, beginning):
+    link = held.enter_context(socket.create_connection(("127.0.0.1", PORT), TIMEOUT))
+    link.sendall(beginning)
+    return link
+
+
+# Each of these returns the beginning of a connection on which no whole request arrives.
+
+def nothing():
+    return b""
+
+
+def half_a_head():
+    return b"GET /livez HTTP/1.1\r\nHost: "
+
+
+def half_a_body():
+    return b"PUT /db/half HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\nha"
+
+
+def a_body_that_was_asked_for():
+    return (f"POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nAuthorization: {token('greedy')}\r\n"
+            "Content-Length: 100\r\nExpect: 100-continue\r\n\r\n").encode()
+
+
+def a_preface():
+    return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS)
+
+
+def half_a_call():
+    fields = {":method": "POST", ":path": "/etcdserverpb.KV/Put", "content-type": "application/grpc",
+              "token": token("greedy")}
+    block = b"".join(bytes([0, len(name), *name.encode(), len(text), *text.encode()]) for name, text in fields.items())
+    return a_preface() + frame(HEADERS, block, flags=4, stream=1)
+
+
+@case(nothing, half_a_head, half_a_body, a_body_that_was_asked_for, a_preface, half_a_call)
+def silent_connections_are_shed(beginning):
+    """They are too many for the few that time out, which are not counted as shed."""
+    shed = metric("connections_shed_total")
+    with holding() as held:
+        oldest, *_ = [open_with(held, beginning()) for _ in range(4 * LIMIT)]
+        same(plain(PORT, "GET", "/livez").status, 200)
+        assert metric("connections_shed_total") > shed
+        if beginning().startswith(a_preface()):
+            assert GOAWAY in frame_types(oldest)
+
+
+@case()
+def an_idle_http2_connection_gets_goaway():
+    with holding() as held:
+        idle = open_with(held, a_preface())
+        time.sleep(2.5)  # from then on, it is the first to go
+        for _ in range(LIMIT):
+            poll(held, "greedy")
+        assert GOAWAY in frame_types(idle)
+
+
+@case()
+def a_trickle_keeps_no_connection():
+    shed = metric("connections_shed_total")
+    with holding() as held, ThreadPoolExecutor(1) as background:
+        links = [open_with(held, half_a_head()) for _ in range(LIMIT)]
+
+        def trickle():
+            for link in links:
+                with contextlib.suppress(ConnectionError):
+                    link.send(b"x")
+            return True
+        probe = background.submit(metric, "connections_shed_total")
+        until(lambda: trickle() and probe.done())
+        assert probe.result() > shed
 
 
 @case()
