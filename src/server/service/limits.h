@@ -39,6 +39,9 @@ constexpr uint64_t SERVICE_SPACE_PAUSE_US = 2000;
 constexpr unsigned SERVICE_SPACE_TRIES = 50;
 /* Delay before a reconfiguration that cannot proceed yet is tried again. */
 constexpr uint64_t SERVICE_RECONFIG_PAUSE_MS = 5;
+/* Time in which a quorum must store an entry before a voter is removed, demoted or promoted.
+ * Otherwise the change is rejected. The rest of the deadline is left for the change itself. */
+constexpr uint64_t SERVICE_TRIAL_MS = SERVICE_DEADLINE_MS * 3 / 5;
 /* Delay before a batch of a bulk write is proposed again, if too many entries were pending or space
  * was lacking. */
 constexpr uint64_t SERVICE_BULK_PAUSE_MS = 2;

@@ -87,7 +87,9 @@ struct attempt {
     bool lacks_secret; /* members require credentials of a server, and no server can have any */
     raft_time until;
     raft_index index; /* of the entry that made it, or of the configuration in force */
-    bool elsewhere;   /* it takes this member's vote, so another one leads now and has to make it */
+    raft_index trial; /* of the no-op that tests the voters' disks, or 0 */
+    raft_time trial_until;
+    bool elsewhere; /* it takes this member's vote, so another one leads now and has to make it */
 };
 
 /* In other profiles servers use the peer port, where only the options count (peer_http.c). */
@@ -180,8 +182,48 @@ static enum service_code propose(struct shared *s, struct reconfig *c)
     return SERVICE_OK;
 }
 
-/* Plans the reconfiguration, and makes it. BUSY: that is not possible yet. If no member takes over
- * from a leader that is to lose its vote, a forced one is made here. */
+/* A replacement takes the vote only of a member that is down, on which no quorum depends. */
+static bool needs_trial(const struct shared *s, const struct reconfig *c)
+{
+    if (c->request->force)
+        return false;
+    if (c->request->kind != RECONFIG_REMOVE && c->request->kind != RECONFIG_UPDATE)
+        return false;
+    return member_voters(&c->next) != member_voters(&s->membership.latest);
+}
+
+static enum service_code begin_trial(struct attempt *a)
+{
+    struct entry *e = entry_new(RAFT_NOOP, 0);
+
+    entry_finish(e);
+    a->trial = shared_propose(a->s, clock_now_ms(), e, NULL);
+    a->trial_until = clock_now_ms() + SERVICE_TRIAL_MS;
+    if (a->trial == 0)
+        entry_unref(e);
+    return SERVICE_BUSY;
+}
+
+/* A voter whose disk hangs still responds, and a configuration takes effect before it is committed.
+ * So the next quorum must first store an entry that does no harm. BUSY: it has not done so yet. */
+static enum service_code try_disks(struct attempt *a)
+{
+    struct reconfig *c = &a->reconfig;
+
+    if (!needs_trial(a->s, c))
+        return SERVICE_OK;
+    if (a->trial == 0)
+        return begin_trial(a);
+    if (reconfig_is_stored(a->s, clock_now_ms(), &c->next, a->trial))
+        return SERVICE_OK;
+    if (clock_now_ms() < a->trial_until)
+        return SERVICE_BUSY;
+    c->r->conflict = SERVICE_CONFLICT_WOULD_STOP;
+    return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                           "after this, no majority of the voters could store an entry now: writes would stop; check "
+                           "the disks of the members that lag in raftctl status");
+}
+
 /* The successor may be unable to lead. It then transfers leadership back and redirects the
  * forwarded request here, where another transfer would repeat the cycle forever. */
 static enum service_code transfer_to_leave(struct attempt *a)
@@ -193,12 +235,17 @@ static enum service_code transfer_to_leave(struct attempt *a)
     return transfer(a->n, a->s, "", TIMELINE_LEAVING, a->until, a->reconfig.r);
 }
 
+/* Plans the reconfiguration, and makes it. BUSY: that is not possible yet. If no member takes over
+ * from a leader that is to lose its vote, a forced one is made here. */
 static enum service_code try_reconfig(struct attempt *a)
 {
     struct reconfig *c = &a->reconfig;
     enum service_code code = plan(a);
 
     if (code != SERVICE_OK || c->request->dry_run)
+        return code;
+    code = try_disks(a);
+    if (code != SERVICE_OK)
         return code;
     if (reconfig_deposes_us(a->s, &c->next)) {
         code = transfer_to_leave(a);

@@ -644,6 +644,24 @@ bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct m
     return count_votes(s, now, next).reachable >= quorum_of(member_voters(next));
 }
 
+static raft_index stored_index(const struct shared *s, raft_time now, raft_id id)
+{
+    struct raft_progress progress;
+
+    if (id == s->self.id)
+        return raft_status(s->raft).durable;
+    return raft_progress(s->raft, now, id, &progress) && !progress.forgot ? progress.match : 0;
+}
+
+bool reconfig_is_stored(const struct shared *s, raft_time now, const struct members *next, raft_index index)
+{
+    unsigned storing = 0;
+
+    for (const struct member *m = next->list; m < next->list + next->count; m++)
+        storing += m->role == RAFT_VOTER && stored_index(s, now, m->id) >= index;
+    return storing >= quorum_of(member_voters(next));
+}
+
 bool reconfig_is_none(const struct shared *s, const struct members *next)
 {
     struct entry *now = members_entry(&s->membership.latest, FORMAT_PACKED);

@@ -41,6 +41,8 @@ bool reconfig_is_none(const struct shared *s, const struct members *next);
 bool reconfig_deposes_us(const struct shared *s, const struct members *next);
 /* Returns whether the responding voters, including this member, would form a quorum of `next`. */
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next);
+/* Returns whether a quorum of `next` has this leader's log on disk, up to `index`. */
+bool reconfig_is_stored(const struct shared *s, raft_time now, const struct members *next, raft_index index);
 /* Returns the old member that `m` was added to replace, or NULL if there is none or it cannot be
  * removed yet. The old member can be removed once `m` is a voter. If both are learners and `m` is
  * to stay a learner, it is enough that `m` has caught up. */
