@@ -36,7 +36,7 @@ tests/e2e/etcd/api/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-s
 	tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/etcd/start/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
-tests/e2e/store/hung-renewal.log: tests/e2e/tools/iofault.so$(EXEEXT)
+tests/e2e/ctl/can-stop.log tests/e2e/store/hung-renewal.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/histories.log tests/e2e/archive/uploads.log: tests/nemesis/clock.so$(EXEEXT)

@@ -3,7 +3,8 @@
  * The leader notices a dead voter only after an election timeout, and a broken link between
  * followers after 15 seconds, so its view can only exclude a voter. A voter counts if it proves
  * itself now. A linearizable read shows that it reaches the leader and has applied the log. GET
- * /activity makes it exchange a message with each member, on the links that an election uses. */
+ * /activity makes it exchange a message with each member, on the links that an election uses.
+ * Neither touches the disk of an idle member, so the voter must also store a new entry. */
 #include <err.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -192,6 +193,12 @@ static bool shares_address(const struct check *c, const json_t *voter)
     return false;
 }
 
+static bool serves_linearizable_read(const struct check *c, const json_t *voter)
+{
+    json_decref(member_poll_ask(c->client, voter, "/readyz/linearizable_read", client_probe_ms(c->client)));
+    return c->client->response.status == HTTP_OK;
+}
+
 static bool check_serving(struct check *c, json_t *voter)
 {
     const char *name = name_of(voter);
@@ -215,12 +222,15 @@ static bool check_serving(struct check *c, json_t *voter)
         say(c, "%s does not follow the leader", name);
         return false;
     }
-    json_decref(member_poll_ask(c->client, voter, "/readyz/linearizable_read", client_probe_ms(c->client)));
+    if (serves_linearizable_read(c, voter))
+        return true;
     if (c->client->response.status == HTTP_NOT_FOUND)
         say(c, "%s cannot be checked, because its release is too old", name);
-    else if (c->client->response.status != HTTP_OK)
-        say(c, "%s serves no linearizable read: it is behind, or cannot reach the leader or a majority", name);
-    return c->client->response.status == HTTP_OK;
+    else
+        say(c,
+            "%s serves no linearizable read: it is behind, its disk hangs, or it cannot reach the leader or a majority",
+            name);
+    return false;
 }
 
 static const char *find_impediment(json_t *voter)
@@ -265,6 +275,59 @@ static bool check_others(struct check *c, const json_t *target, bool (*check)(st
     return !has_leader_failed;
 }
 
+static void exit_if_refused(const struct http_response *response)
+{
+    if (response->status == HTTP_UNAUTHORIZED || response->status == HTTP_FORBIDDEN)
+        errx(EXIT_REFUSED, "only an administrator can check the voters' disks and links: %s", response->why.text);
+}
+
+static const json_t *leader_of(const struct check *c)
+{
+    for (size_t i = 0; i < json_array_size(members_of(c)); i++)
+        if (is_leader(c, json_array_get(members_of(c), i)))
+            return json_array_get(members_of(c), i);
+    return NULL;
+}
+
+/* A transaction that has only a condition is an entry in the log, whether or not the condition
+ * holds. It changes neither a key nor the store's revision. */
+static bool commit_entry(struct check *c)
+{
+    const struct http_response *response = &c->client->response;
+    const json_t *leader = leader_of(c);
+    const struct http_request txn = {.method = "POST",
+                                     .path = "/txn",
+                                     .body = view_of_text("{\"key\":\"raftctl members can-stop\",\"etag\":0}\n"),
+                                     .limit_ms = client_probe_ms(c->client)};
+
+    client_request_member(c->client, member_poll_address(leader), &txn);
+    exit_if_refused(response);
+    if (response->status == HTTP_OK || response->status == HTTP_PRECONDITION_FAILED)
+        return true;
+    say(c, "the leader, %s, commits no new entry: %s", name_of(leader), response->why.text);
+    return false;
+}
+
+/* Drops the voters that do not store a new entry. A member applies only what is on its own disk, so
+ * a linearizable read after the commit is the proof. */
+static bool check_disks(struct check *c, struct voters *able, unsigned needed)
+{
+    struct voters storing = {};
+
+    if (needed == 0)
+        return true;
+    if (!commit_entry(c))
+        return false;
+    for (unsigned i = 0; i < able->count; i++) {
+        if (serves_linearizable_read(c, able->list[i]))
+            storing.list[storing.count++] = able->list[i];
+        else
+            say(c, "%s has not stored a new entry: check its disk", name_of(able->list[i]));
+    }
+    *able = storing;
+    return able->count >= needed;
+}
+
 static bool has_responded(const json_t *activity, const json_t *member)
 {
     const json_t *rows = json_object_get(activity, "members");
@@ -283,8 +346,7 @@ static void try_links_of(struct check *c, const struct voters *able, unsigned fr
     json_auto_t *activity =
         member_poll_ask(c->client, voter, "/activity", SERVICE_SURVEY_MS + client_probe_ms(c->client));
 
-    if (response->status == HTTP_UNAUTHORIZED || response->status == HTTP_FORBIDDEN)
-        errx(EXIT_REFUSED, "only an administrator can check the links between voters: %s", response->why.text);
+    exit_if_refused(response);
     if (activity == NULL) {
         say(c, "the links of %s cannot be checked: %s", name_of(voter), response->why.text);
         return;
@@ -347,6 +409,8 @@ static enum verdict judge_voter(struct check *c, const json_t *target)
         return VERDICT_TOO_FEW_VOTERS;
     }
     if (!check_others(c, target, check_able, &able) || able.count < needed)
+        return VERDICT_NOT_YET;
+    if (!check_disks(c, &able, needed))
         return VERDICT_NOT_YET;
     if (!check_links(c, &able, needed) || !is_unchanged(c))
         return VERDICT_NOT_YET;

@@ -3,17 +3,20 @@
 #include "ctl/client/fields.h"
 #include "ctl/cluster/status_advice.h"
 
+struct member_address member_poll_address(const json_t *member)
+{
+    return (struct member_address){.address = field_text(member, "client"), .tls = field_is_true(member, "tls")};
+}
+
 json_t *member_poll_ask(struct client *client, const json_t *member, const char *path, uint64_t limit_ms)
 {
-    const struct member_address address = {.address = field_text(member, "client"),
-                                           .tls = field_is_true(member, "tls")};
     const struct http_request get = {.path = path, .limit_ms = limit_ms};
 
     if (!field_has_text(member, "client")) {
         http_fail(&client->response, CONTACT_NOT_SENT, "it has not joined yet");
         return NULL;
     }
-    client_request_member(client, address, &get);
+    client_request_member(client, member_poll_address(member), &get);
     if (client->response.status != HTTP_OK)
         return NULL;
     return fields_parse(&client->body);

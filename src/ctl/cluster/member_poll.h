@@ -11,6 +11,8 @@
 /* The "error" of a member that has not responded at all. */
 #define MEMBER_POLL_NO_RESPONSE "no answer"
 
+/* The result points into `member`. */
+struct member_address member_poll_address(const json_t *member);
 /* Returns the JSON of a 200, which the caller owns. Otherwise it returns NULL, and client->response
  * says why. */
 json_t *member_poll_ask(struct client *client, const json_t *member, const char *path, uint64_t limit_ms);

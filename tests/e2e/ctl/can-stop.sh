@@ -11,6 +11,10 @@ refuses() {
     gives 3 "$2 cannot stop: .*$1" members can-stop "${@:2}" -timeout 1s
 }
 
+store_revision() {
+    curl -s "$(at 1)/v3/kv/range" -d '{"key":"AA=="}' | grep -o '"revision":"[0-9]*"'
+}
+
 join() { # N [OPTION...]
     start "$1" -name "kv$1" -join "$(at 1)" "${@:2}"
     eventually "kv$1 is ready" 20 ready "$1"
@@ -29,7 +33,11 @@ gives 0 'kv2 can stop: .* pauses until it is back' members can-stop kv2 -with-pa
 
 # ---- three voters and a learner ----
 
-join 3
+if [ -z "$sanitized" ]; then
+    need_shim tests/e2e/tools/iofault.so
+    : >"$dir/rules"
+fi
+LD_PRELOAD=${shim:-} IOF_PATH=$dir/node.3 IOF_RULES=$dir/rules join 3
 join 4 -learner
 for word in kv1 kv2 "$(at 3)" "$(number_of 3 id)"; do
     gives 0 "^$word can stop: a majority of the 3 voters serves without it$" members can-stop "$word"
@@ -38,8 +46,27 @@ gives 0 'kv4 can stop: it is a learner' members can-stop kv4
 gives 2 'no member has the name, id or address kv9' members can-stop kv9
 gives 2 '4 members have the address localhost' members can-stop localhost
 
-# The leader still counts a member that was killed a moment ago.
 gives 0 '' members lead kv1 -yes
+revision=$(store_revision)
+matches "the store has a revision" '[0-9]' "$revision"
+gives 0 'kv2 can stop' members can-stop kv2
+equals "can-stop makes no revision" "$revision" "$(store_revision)"
+
+# An idle member does not notice that its disk hangs, and responds to everything.
+if [ -z "$sanitized" ]; then
+    echo 'any:*:delay600000' >"$dir/rules"
+    refuses 'kv3 .*(disk|stalled)' kv2
+    gives 2 'no majority of the voters could store an entry' members remove kv2 -yes
+    gives 2 'no majority of the voters could store an entry' members demote kv1 -yes
+    gives 2 'transfer timed out' members lead kv3 -yes
+    gives 0 'kv3 can stop' members can-stop kv3
+    : >"$dir/rules"
+    gives 0 'kv2 can stop' members can-stop kv2
+else
+    skip_part "a disk that hangs, which needs a preloaded library"
+fi
+
+# The leader still counts a member that was killed a moment ago.
 kill9 3
 refuses "kv3 at $(at 3): no answer" kv2
 refuses 'kv3 at' kv1 -with-pause
