@@ -50,9 +50,11 @@ type_example etcd-image 's/REGISTRY/localhost/; /push/d'
 matches "the image for kubeadm has the program etcd" '^etcd Version' \
     "$(docker run --rm --network none "localhost/etcd:$version" etcd --version)"
 
-# ---- the first start ----
+# ---- the first start, with the last release ----
 
-type_example compose
+check "the last release has an image" load_last_release
+type_example compose "s/raftd:$version/raftd:$first_version/
+    /^cd /a sed -i s/raftd:$version/raftd:$first_version/ compose.yaml"
 matches "the service raftctl shows the status" 'can lose 1 more member' "$typed"
 prints_nothing "docker-compose has no complaint" as_operator "docker-compose --profile '*' config --quiet 2>&1"
 read -r network gateway < <(docker network inspect --format '{{range .Subnets}}{{.Subnet}} {{.Gateway}}{{end}}' raftd_default)
@@ -61,6 +63,20 @@ as_operator 'tar -c admin' | tar -x
 export RAFTCTL_SERVERS=alpha,beta,gamma RAFTCTL_CA=$dir/admin/ca.pem RAFTCTL_CERT=$dir/admin/cert.pem
 
 await_cluster "three voters are ready"
+equals "they run $first_version" 3 "$(members_on "$first_version")"
+
+# ---- the upgrade, by a rolling restart; each new container has a new address ----
+
+begin_load
+check "the Compose file is replaced" as_operator 'cp ../scripts/containers/compose.yaml .'
+type_example compose-restart
+equals "the rolling restart has stopped three containers in an orderly way" "0 0 0" "$(stops)"
+await_cluster "all are ready after it"
+end_load
+equals "they run $version" 3 "$(members_on "$version")"
+
+# ---- the containers ----
+
 eventually "the image's health check passes" 10 prints healthy docker inspect --format '{{.State.Health.Status}}' raftd-alpha-1
 eventually "a key is written" 10 raftctl put first 1
 docker compose run --rm raftctl backup today.dump
@@ -74,13 +90,8 @@ matches "a member runs as user 4001, without capabilities, and under seccomp" \
     $'Uid:\t4001.*CapBnd:\t0{16}.*NoNewPrivs:\t1\nSeccomp:\t2' "$(on alpha cat "/proc/$(process_of alpha)/status")"
 alpha=$(wait_for "$patience" id_of alpha)
 
-# ---- rolling restarts; each new container has a new address ----
+# ---- rolling restarts that must stop ----
 
-begin_load
-type_example compose-restart
-equals "the rolling restart has stopped three containers in an orderly way" "0 0 0" "$(stops)"
-await_cluster "all are ready after it"
-end_load
 eventually "alpha becomes the leader" 20 raftctl members lead -yes alpha
 check "gamma is muted" mute gamma
 type_example compose-restart 's/-timeout 1m/-timeout 10s/'

@@ -5,10 +5,12 @@
 PATH=$programs/conda/kubernetes-helm/bin:$programs/conda/minio-server/bin:$top/scripts/offsite:$PATH
 need_programs helm minio etcdctl age rclone zstd
 begin_containers
+check "the last release has an image" load_last_release
 check "the machine has the tools for uploads" load_offsite_stage
 typed_in=as_operator type_example offsite-image
 start_kubernetes
 check "containerd gets the image for uploads" load_image "localhost/raftd:$version-offsite"
+check "and that of the last release" load_image "localhost/raftd:$first_version"
 check "the test can reach Services" ip route add $service_network via 192.0.2.1
 start_bucket
 
@@ -106,10 +108,10 @@ presented_serial() { # HOST
     openssl s_client -connect "$1:4001" </dev/null 2>/dev/null | openssl x509 -noout -serial
 }
 
-# ---- the installation, and its notes ----
+# ---- the installation of the last release, and its notes ----
 
 start_part volumes provision_volumes
-type_example helm-install "$local_image"
+type_example helm-install "s|REGISTRY/raftd|localhost/raftd,image.tag=$first_version|"
 helm get notes raftd >notes.txt
 equals "the notes have six commands" 6 "$(count_printed notes.txt)"
 type_printed notes.txt
@@ -125,6 +127,7 @@ equals "and none has the CA's key" 0 "$(pods_with_key raftd-ca tls.key)"
 (umask 077 && file_in raftd-admin cert.pem >admin.pem)
 export RAFTCTL_SERVERS=raftd.store.svc RAFTCTL_CA=$dir/ca.pem RAFTCTL_CERT=$dir/admin.pem
 await_voters 3 "three voters are ready"
+equals "they run $first_version" 3 "$(members_on "$first_version")"
 
 # ---- upgrades under load, through the Service ----
 
@@ -133,13 +136,15 @@ versions=$(secret_versions)
 old_pod=$(field_of raftd-0 .metadata.uid)
 begin_load
 for kind in ServiceMonitor PrometheusRule; do check "$kind is defined" define_kind $kind; done
-type_example helm-upgrade "s/8GiB/&,monitoring.serviceMonitor=true,monitoring.rules=true/; s/${patience}s/$((2 * patience))s/"
+type_example helm-upgrade "s/8GiB/&,monitoring.serviceMonitor=true,monitoring.rules=true,image.tag=/
+    s/${patience}s/$((2 * patience))s/"
 differs "the last pod has been replaced" "$old_pod" "$(field_of raftd-0 .metadata.uid)"
 for pod in raftd-{0,1,2}; do
     eventually "$pod has the option, and serves metrics" 10 prints $((8 << 30)) metric "$pod" raftd_store_max_bytes
 done
 check "the objects for Prometheus exist" kubectl get servicemonitor/raftd prometheusrule/raftd
 await_voters 3 "all are ready after the upgrade"
+equals "they run $version" 3 "$(members_on "$version")"
 
 # ---- a lost volume ----
 

@@ -189,6 +189,25 @@ begin_containers() {
     check "the tag of the image is the version" on alpha podman image exists "raftd:$version"
 }
 
+# load_last_release: after begin_containers, makes an image with the programs of the last release.
+# `first_version` is its tag, or the current one if the git history lacks that release.
+load_last_release() {
+    local from=$build/released/$last_release
+    first_version=$version
+    has_release "$last_release" || { skip_part "the history lacks release $last_release" && return; }
+    build_release "$last_release" && build_release "$last_release" raftctl || return
+    mkdir "$dir/released" && install -s "$from"/{raftd,raftctl} "$dir/released" &&
+        printf '%s\n' "FROM raftd:$version" 'COPY raftd raftctl /usr/bin/' >"$dir/released/Containerfile" &&
+        tar -C "$dir" -c released | ssh operator@alpha tar -x &&
+        as_operator "docker build --quiet --tag raftd:$last_release released" </dev/null >/dev/null &&
+        first_version=$last_release
+}
+
+# members_on VERSION: prints how many members run it.
+members_on() {
+    raftctl status | grep -cF " $1 "
+}
+
 # reach_containers NETWORK NAME-SERVER [DOMAIN]: from now on, the test's own programs are clients in
 # that network. They are much faster than a client in the machine.
 reach_containers() {
