@@ -354,6 +354,9 @@ START_TEST(without_a_majority_the_followers_are_told_at_once_and_repeatedly)
     ck_assert(tells_undecided(2));
     ck_assert_uint_gt(integrity_due(&m.s, peer(2)), m.now);
     ck_assert(tells_undecided(2));
+    integrity_note_read(&m.s, 2); /* it may have restarted */
+    ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0);
+    ck_assert(tells_undecided(2));
     report(2, 0);
     ck_assert(!integrity_is_undecided(&m.s));
     ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0);
@@ -566,10 +569,16 @@ static bool is_undecided_after(raft_id from, raft_term term, bool says_undecided
 
 START_TEST(a_follower_believes_only_its_leader_and_only_for_that_term)
 {
+    struct request read = {};
+
     a_follower();
+    ck_assert(request_begin_read(&m.s, &read));
+    requests_advance(&m.s, 1000 * m.now);
     ck_assert(!is_undecided_after(3, 2, true));
     ck_assert(!is_undecided_after(2, 1, true));
+    ck_assert_int_ne(read.state, REQUEST_LOST);
     ck_assert(is_undecided_after(2, 2, true));
+    ck_assert_int_eq(read.state, REQUEST_LOST); /* it was admitted too early */
     ck_assert(!is_undecided_after(2, 2, false));
     ck_assert(is_undecided_after(2, 2, true));
     deliver_append(&m, 3, 3, (struct raft_pos){3, 2}, 3, NULL, 0);

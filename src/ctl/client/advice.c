@@ -20,6 +20,7 @@ static const struct phrase failed_reads[] = {
     {"no_leader", NO_LEADER},
     {"no_quorum", "no quorum is reachable"},
     {"unknown", "timed out waiting for a quorum"},
+    {"stores_differ", "the members' stores differ, and no majority agrees: see raftd-recovery(7), DATA CORRUPTION"},
     {"lost", "the leader changed during the read: try again"},
     {NULL, NULL},
 };
@@ -37,7 +38,6 @@ static const struct phrase hints[] = {
     {"would_stop", "with raftctl, add -force"},
     {"address_taken", "with raftctl, use: raftctl members remove NAME"},
     {"gone", "older keys and values are only in backups, and in an archive: see -archive in raftctl(1)"},
-    {"stores_differ", "with raftctl, a read with -stale still works"},
     {"old_format", "raftctl status shows the version of each member"},
     {"no_space", "raftctl status shows what is full, and raftctl du the largest directories"},
     {"prefix_full", "raftctl du shows the quota and the largest directories"},

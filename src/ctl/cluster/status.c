@@ -231,6 +231,14 @@ static const char *find_obstacle(const json_t *member)
     return NULL;
 }
 
+/* A leader stays ready while a majority agrees with its store. */
+static bool refuses_reads(const json_t *member)
+{
+    if (!says_it_leads(member) || !status_has_condition(member, "stores_differ"))
+        return false;
+    return !field_is_true(json_object_get(member, "status"), "ready");
+}
+
 /* Writes the last line of the status, and returns whether the cluster can be written to. */
 static bool judge(struct bytes *verdict, struct client *client, const struct status_poll *poll, struct votes votes)
 {
@@ -264,6 +272,10 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sta
         visible_append(verdict, view_of_text(obstacle));
         return false;
     }
+    if (refuses_reads(poll->witness)) {
+        bytes_append_text(verdict, "only stale reads succeed, until the stores are repaired");
+        return true;
+    }
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
     if (votes.impeded != NULL)
         bytes_printf(verdict, "; %s %s, and does not count towards fault tolerance", field_text(votes.impeded, "name"),
@@ -287,6 +299,7 @@ int run_status(struct ctl *ctl)
 
     const struct votes votes = count_votes(&poll);
     bool is_writable = judge(&verdict, &ctl->client, &poll, votes);
+    const bool is_readable = !refuses_reads(poll.witness);
     /* JSON must be UTF-8, which the paths in the invocation need not be. */
     if (is_writable && votes.missing != NULL)
         status_advise_on_missing(&verdict, ctl->args.json ? "raftctl" : ctl->args.invocation, poll_members(&poll),
@@ -304,5 +317,5 @@ int run_status(struct ctl *ctl)
     }
     putchar('\n');
     poll_clear(&poll);
-    return is_writable ? EXIT_DONE : EXIT_NOT_APPLIED;
+    return is_writable && is_readable ? EXIT_DONE : EXIT_NOT_APPLIED;
 }

@@ -311,21 +311,30 @@ static enum service_code may_begin(const struct shared *s, struct service_call *
     return SERVICE_LOST;
 }
 
-static bool returns_records(const struct entry *e)
+static bool reads_records(const struct entry *e)
 {
     struct command command;
-    struct txn_step read;
+    struct txn_step step;
 
     CHECK(command_decode(entry_payload(e), &command) == 0);
-    return command.op == COMMAND_TXN && txn_take_read(&command.value, &read);
+    if (command.op != COMMAND_TXN)
+        return false;
+    while (txn_take(&command.value, &step)) {
+        if (step.kind == TXN_READ && step.limit > 0)
+            return true;
+        if (step.kind == TXN_COMPARE && step.target == TXN_VALUE)
+            return true;
+    }
+    return false;
 }
 
-/* A read within a transaction is linearizable. Other writes continue, because they repair keys. */
-static enum service_code may_return_records(const struct shared *s, const struct entry *e)
+/* A read within a transaction is linearizable, and a comparison of values would make the members
+ * apply different branches. Other writes continue, because they repair keys. */
+static enum service_code may_read_records(const struct shared *s, const struct entry *e)
 {
     const enum service_code code = availability_for(s, USE_AGREED_DATA);
 
-    return code != SERVICE_OK && returns_records(e) ? code : SERVICE_OK;
+    return code != SERVICE_OK && reads_records(e) ? code : SERVICE_OK;
 }
 
 static enum service_code begin_write(struct shared *s, struct service_call *c)
@@ -339,7 +348,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         c->may_pause = false; /* it may take long until this server has a leader */
     code = may_begin(s, c);
     if (code == SERVICE_OK)
-        code = may_return_records(s, c->entry);
+        code = may_read_records(s, c->entry);
     if (code == SERVICE_OK && c->changes_users)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)

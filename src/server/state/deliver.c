@@ -256,6 +256,8 @@ enum err deliver_message(struct shared *s, raft_time now, const struct hello *h,
         return 0; /* the leader's transfer fails, and it tries another member */
     if (m->type == RAFT_READ_INDEX && s->self.is_taking_over && !bootstrap_is_complete(s))
         return 0; /* the follower's read times out, as it would at this leader */
+    if (m->type == RAFT_READ_INDEX)
+        integrity_note_read(s, h->from);
     raft_receive(s->raft, now, &for_core, &taken);
     if (peer_is_old_copy(s, h->from))
         return refuse_old_copy(s, h, refusal);

@@ -362,6 +362,14 @@ static void take_report(const struct integrity *g, const struct hash_report *r, 
         compare(g, r, o);
 }
 
+/* The reads in progress were admitted before this member knew. */
+static void take_report_of_leader(struct shared *s, const struct hash_report *r)
+{
+    if (r->quarantined && !integrity_is_undecided(s))
+        requests_repeat_reads(s);
+    s->integrity.undecided_term = r->quarantined ? r->term : 0;
+}
+
 enum err integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r)
 {
     struct peer *p = peer_slot(s, r->from);
@@ -371,7 +379,7 @@ enum err integrity_reported(struct shared *s, const struct hello *h, const struc
     if (r->term != raft_current_term(s->raft))
         return 0;
     if (r->from == raft_leader(s->raft))
-        s->integrity.undecided_term = r->quarantined ? r->term : 0;
+        take_report_of_leader(s, r);
     if (!raft_is_leader(s->raft))
         return 0;
     if (p != NULL && !p->non_member)
@@ -401,6 +409,14 @@ enum err integrity_mismatched(struct shared *s, const struct hello *h, const str
 }
 
 /* ---- the sender ---- */
+
+void integrity_note_read(struct shared *s, raft_id from)
+{
+    struct peer *p = peer_slot(s, from);
+
+    if (p != NULL && p->reported.knows_undecided && integrity_is_undecided(s))
+        p->reported.knows_undecided = false;
+}
 
 raft_time integrity_due(const struct shared *s, const struct peer *p)
 {

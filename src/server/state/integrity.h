@@ -132,6 +132,9 @@ bool integrity_is_disputed(const struct shared *s);
 /* Returns whether the leader's store is disputed, and further reports are not expected to settle
  * the dispute. No store is then known to be right. A follower learns this from its leader. */
 bool integrity_is_undecided(const struct shared *s);
+/* Call it when a follower asks for a read index. While the comparison is undecided, the leader's
+ * report then precedes its response, because the follower may have restarted. */
+void integrity_note_read(struct shared *s, raft_id from);
 /* Returns the comparison result for the member `id`, which may be this member, and sets *index to
  * the index of the comparison. Only the leader knows the results of other members. */
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index);

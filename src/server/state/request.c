@@ -526,6 +526,11 @@ void requests_superseded(struct shared *s, raft_index index)
         }
 }
 
+void requests_repeat_reads(struct shared *s)
+{
+    end_all(s, &s->requests.reads, REQUEST_LOST);
+}
+
 void requests_give_up(struct shared *s)
 {
     wake_all(s);

@@ -210,6 +210,8 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
                       struct bytes *outputs);
 /* Wakes the requests that are waiting for keys that the applied entries have changed. */
 void requests_changed(struct shared *s, const struct changes *changes);
+/* Ends the linearizable reads in progress as LOST, so that their owners begin them again. */
+void requests_repeat_reads(struct shared *s);
 /* Ends the writes up to `index`, after a snapshot as of that index has replaced the store. The
  * snapshot does not reveal their results. */
 void requests_superseded(struct shared *s, raft_index index);

@@ -91,10 +91,13 @@ for n in 1 2; do
     matches "the error is etcd's, with advice" '"code":15,.*corrupt cluster.*DATA CORRUPTION' "$body"
     answers POST $n /v3/kv/range 200 -d '{"key":"YQ==","serializable":true}'
     answers POST $n /v3/kv/txn 500 -d '{"success":[{"request_put":{"key":"Yg=="}},{"request_range":{"key":"YQ=="}}]}'
+    answers POST $n /v3/kv/txn 500 -d '{"compare":[{"key":"YQ==","target":"VALUE"}],"success":[{"request_put":{"key":"Yg=="}}]}'
     answers POST $n /v3/kv/put 200 -d '{"key":"YQ=="}'
     answers POST $n /v3/kv/deleterange 200 -d '{"key":"YQ=="}'
     answers POST $n /v3/cluster/member/list 200 -d '{"linearizable":true}'
 done
+matches "raftctl status fails" 'only stale reads succeed.*status 3' \
+    "$("$build/raftctl" -servers "localhost:$(port 1)" status; echo "status $?")"
 answers PUT "$(leader)" '/db/lock?ttl=1h' 201 -d held
 answers PATCH "$(leader)" /db/lock 204
 equals "what differs is written again" 1 "$(put_many "$(leader)" pair 3 3)"
