@@ -94,10 +94,11 @@ static void print_plan(const struct arguments *args, struct content backup, stru
 }
 
 /* The id binds the restore to the cluster that was shown, whichever server gets it. */
-static void send_backup(struct ctl *ctl, const struct spool *file, uint64_t cluster)
+static void send_backup(struct ctl *ctl, const struct spool *file, struct content present)
 {
     struct client *client = &ctl->client;
-    const char *path = ctl->args.ignore_backup_auth ? "/backup?ignore-backup-auth=1" : "/backup";
+    const bool checks_auth = present.auth != AUTH_MODE_UNKNOWN; /* 0.9.0 rejects the parameter */
+    const char *path = ctl->args.ignore_backup_auth && checks_auth ? "/backup?ignore-backup-auth=1" : "/backup";
     struct progress progress = {.label = "sending", .unit = PROGRESS_BYTES};
     struct request r = {
         .http = {.method = "PUT", .path = path, .body = file->content, .progress = &progress},
@@ -106,7 +107,7 @@ static void send_backup(struct ctl *ctl, const struct spool *file, uint64_t clus
     };
 
     r.http.while_waiting = member_progress_of_restore;
-    http_set_if_match(&r.http, cluster);
+    http_set_if_match(&r.http, present.cluster);
     const enum outcome outcome = client_request(client, &r);
     progress_end(&progress);
     if (outcome == OUTCOME_UNKNOWN)
@@ -133,7 +134,7 @@ int run_restore(struct ctl *ctl)
         explain_users(&file, ctl->args.operands[0]);
     check_auth(&ctl->args, &file, present);
     confirm_or_exit(&ctl->args, "Restore");
-    send_backup(ctl, &file.spool, present.cluster);
+    send_backup(ctl, &file.spool, present);
     backup_file_close(&file);
     if (ctl->args.json)
         output_write(&ctl->client.body);
