@@ -600,6 +600,8 @@ static const struct {
     {"RAFTD_USERS_FILE", "users", "unknown variable RAFTD_USERS_FILE: did you mean RAFTD_USERS?"},
     {"RAFTD_USERSFILE", "users", "RAFTD_USERS?"},
     {"RAFTD_USER", "users", "RAFTD_USERS?"},
+    {"RAFTD_USER_FILE", "users", "RAFTD_USERS?"},
+    {"RAFTD_SECERTPATH", "secret", "RAFTD_SECRET?"},
     {"raftd_users", "users", "RAFTD_USERS?"},
     {"RAFTD__USERS", "users", "RAFTD_USERS?"},
     {"RAFTD_SECERT", "secret", "RAFTD_SECRET?"},

@@ -364,6 +364,17 @@ static enum err refuse_variable(struct view variable, const char *meant, struct 
                    (int)variable.size, (const char *)variable.data, meant);
 }
 
+/* Many programs end the name of such a variable in FILE or PATH. */
+static struct view without_file_suffix(struct view name)
+{
+    const size_t size = name.size - MIN(name.size, strlen("file"));
+    const struct view suffix = view_of(name.data + size, name.size - size);
+
+    if (!view_equal(suffix, view_of_text("file")) && !view_equal(suffix, view_of_text("path")))
+        return name;
+    return text_trim(view_of(name.data, size), "-");
+}
+
 /* Ignoring RAFTD_USERS_FILE would leave the keys unprotected. */
 static enum err check_spelling(enum profile p, struct view variable, struct why *why)
 {
@@ -380,6 +391,8 @@ static enum err check_spelling(enum profile p, struct view variable, struct why 
         return refuse_variable(variable, DATADIR_VARIABLE, why);
     if (o == NULL)
         o = option_extended_by(p, name);
+    if (o == NULL)
+        o = option_almost_spelt(p, without_file_suffix(name));
     if (o != NULL) {
         environment_name(o, meant, sizeof meant);
         return refuse_variable(variable, meant, why);
@@ -402,7 +415,7 @@ static enum err check_variable(struct view name, const char *value, struct optio
     if (is_option || is_service)
         return 0;
     add_name(out->unknown_variables, sizeof out->unknown_variables, name, "");
-    if (is_blank(value) || is_known_to_any_profile(name))
+    if (is_blank(value) || name.size == strlen(VARIABLE_PREFIX) || is_known_to_any_profile(name))
         return 0;
     return check_spelling(out->profile, name, why);
 }
