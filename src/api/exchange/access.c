@@ -86,7 +86,9 @@ static void note_unauthenticated(struct exchange *x)
 
 static void refuse_untrusted(struct exchange *x)
 {
-    response_send_error(x->request, 403, "untrusted_network", "%s", users_untrusted_message);
+    /* The client may have been redirected here from a member of its own machine. */
+    response_send_error(x->request, 403, "untrusted_network", "%.99s: %s", x->api->options.names.host,
+                        users_untrusted_message);
     request_notes_deny_untrusted(&x->notes);
 }
 
