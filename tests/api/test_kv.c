@@ -152,7 +152,7 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
         {"PUT", "/cluster/members/n?dry_run", "mean dry-run?"},
         {"POST", "/cluster/members?dryRun", "mean dry-run?"},
         {"POST", "/cluster/leader?dry-run=1", "takes none"},
-        {"PUT", "/backup?dry-run=1", "takes none"},
+        {"PUT", "/backup?dry-run=1", "takes ignore-backup-auth"},
         {"POST", "/join?x", "takes none"},
     };
     struct world *w = start_world(4, &patient);

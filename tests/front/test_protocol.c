@@ -359,7 +359,7 @@ START_TEST(the_target_may_be_a_whole_uri)
     close_client(c);
     ck_assert_str_eq(send_request(w, "GET", "/db/a/", NULL, NULL)->body, "v");
     ck_assert_str_eq(send_request(w, "GET", "http://any.name/db/a/", NULL, NULL)->body, "v");
-    ck_assert_int_eq(request_status(w, "GET", "http://[::1]?x"), 200);
+    ck_assert_int_eq(request_status(w, "GET", "http://[::1]?_x"), 200);
     for (size_t i = 0; i < countof(elsewhere); i++) {
         c = connect_client(w);
         send_text(c, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");

@@ -61,6 +61,9 @@ hides_hash() {
     http GET 3 /metrics -H "Authorization: Bearer $monitor"
     matches "nor in the metrics" $'\nraftd_map_hash 0\n' "$body"
     stop 3
+    raftd=$new start 3 "${options[@]}" -ignore-backup-auth
+    eventually "it gives up the users again" 20 says_too_old
+    stop 3
 }
 
 run "$old" 1
