@@ -35,8 +35,8 @@ raftctl_SOURCES = \
 	src/ctl/args/arguments.h \
 	src/ctl/args/command_line.c \
 	src/ctl/args/command_line.h \
-	src/ctl/args/confirm.c \
-	src/ctl/args/confirm.h \
+	src/ctl/args/consent.c \
+	src/ctl/args/consent.h \
 	src/ctl/args/help.c \
 	src/ctl/args/help.h \
 	src/ctl/args/login.c \
@@ -46,6 +46,8 @@ raftctl_SOURCES = \
 	src/ctl/args/option_rows.h \
 	src/ctl/args/options.c \
 	src/ctl/args/options.h \
+	src/ctl/args/problem.c \
+	src/ctl/args/problem.h \
 	src/ctl/args/subcommand.h \
 	src/ctl/args/suggest.c \
 	src/ctl/args/suggest.h \

@@ -128,6 +128,16 @@ static const char **collect_list(const struct user_input *typed, enum option_id 
     return list;
 }
 
+static struct forced collect_forced(const struct user_input *typed, enum option_id id)
+{
+    struct forced forced = {};
+
+    for (int i = 0; i < typed->use_count; i++)
+        if (typed->uses[i].id == id)
+            problem_add_forced(&forced, typed->uses[i].value);
+    return forced;
+}
+
 void arguments_collect_prefixes(struct arguments *args, const struct user_input *typed)
 {
     CHECK(args->prefix_count == 0);
@@ -164,12 +174,15 @@ static void store_option(struct arguments *args, const struct subcommand *s, con
     const char *text = typed->values[id];
     void *field = destination_of(args, id);
 
-    CHECK((o->kind == KIND_FLAG) == (o->value == NULL));
+    CHECK((o->kind == KIND_FLAG || o->kind == KIND_FORCE) == (o->value == NULL));
     if (text == NULL && o->kind != KIND_LIST)
         return;
     switch (o->kind) {
     case KIND_FLAG:
         *(KIND_FLAG_TYPE *)field = true;
+        break;
+    case KIND_FORCE:
+        *(KIND_FORCE_TYPE *)field = collect_forced(typed, id);
         break;
     case KIND_TEXT:
         *(KIND_TEXT_TYPE *)field = text;

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "ctl/args/options.h"
+#include "ctl/args/problem.h"
 #include "ctl/args/subcommand.h"
 #include "ctl/args/when.h"
 
@@ -27,6 +28,7 @@ struct before {
  * not given, its destination is false, 0, NULL, a struct when of "", or an empty list. A list ends
  * with NULL. */
 #define KIND_FLAG_TYPE      bool
+#define KIND_FORCE_TYPE     struct forced
 #define KIND_TEXT_TYPE      const char *
 #define KIND_WORD_TYPE      const char *
 #define KIND_LIST_TYPE      const char **

@@ -47,7 +47,8 @@ OPTION(OPTION_DOCUMENT, KIND_NUMBER, document, "document", "N", .text = "the doc
 OPTION(OPTION_GITIGNORE, KIND_FLAG, gitignore, "gitignore", .text = "skip the files that git ignores")
 OPTION(OPTION_EXCLUDE, KIND_LIST, excludes, "exclude", "GLOB",
        .text = "skip matching files and directories; repeatable", .keeps_abbreviations = true)
-OPTION(OPTION_INCLUDE_TTL, KIND_FLAG, include_ttl, "include-ttl", .text = "also export keys that have a TTL or a lease")
+OPTION(OPTION_INCLUDE_TTL, KIND_FLAG, include_ttl, "include-ttl", .text = "include keys that have a TTL or a lease")
+OPTION(OPTION_SKIP_TTL, KIND_FLAG, skip_ttl, "skip-ttl", .text = "leave out keys that have a TTL or a lease")
 OPTION(OPTION_ALLOW, KIND_LIST, allowed_names, "allow", "NAME",
        .text = "let a key set this reserved variable; repeatable")
 OPTION(OPTION_KEEP_CASE, KIND_FLAG, keep_case, "keep-case", .text = "do not convert variable names to upper case")
@@ -120,5 +121,5 @@ OPTION(OPTION_WITH_PAUSE, KIND_FLAG, with_pause, "with-pause",
 OPTION(OPTION_YES, KIND_FLAG, yes, "yes", .text = "do not ask for confirmation", .keeps_abbreviations = true)
 OPTION(OPTION_DRY_RUN, KIND_FLAG, dry_run, "dry-run", .text = "only show what would be done")
 OPTION(OPTION_CHECK, KIND_FLAG, check, "check", .text = "change nothing, and exit with 1 if keys differ")
-OPTION(OPTION_FORCE, KIND_FLAG, force, "force", .text = "proceed even if a safety check fails",
+OPTION(OPTION_FORCE, KIND_FORCE, forced, "force", .text = "accept one problem; -force=NAME,... names several",
        .keeps_abbreviations = true)

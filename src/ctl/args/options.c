@@ -105,16 +105,15 @@ static enum option_error read_option(char ***rest, struct user_input *typed)
         typed->possible_operand = word;
     if (ctl_options[id].kind == KIND_FLAG && equals != NULL)
         return OPTION_ERROR_HAS_VALUE;
-    if (ctl_options[id].kind == KIND_FLAG)
-        typed->values[id] = "";
-    else if (equals != NULL)
-        typed->values[id] = equals + 1;
-    else if (**rest != NULL)
-        typed->values[id] = *(*rest)++;
-    else
-        return OPTION_ERROR_LACKS_VALUE;
-    typed->uses[typed->use_count++] =
-        (struct option_use){.id = id, .value = typed->values[id], .words_before = typed->word_count};
+
+    const char *value = equals != NULL ? equals + 1 : NULL;
+    if (value == NULL && ctl_options[id].value != NULL) {
+        if (**rest == NULL)
+            return OPTION_ERROR_LACKS_VALUE;
+        value = *(*rest)++;
+    }
+    typed->values[id] = value != NULL ? value : "";
+    typed->uses[typed->use_count++] = (struct option_use){.id = id, .value = value, .words_before = typed->word_count};
     return OPTION_ERROR_NONE;
 }
 

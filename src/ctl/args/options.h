@@ -21,6 +21,7 @@ static inline bool option_is_global(enum option_id id)
 /* The syntax of an option's value. arguments.h has the type of each kind's destination. */
 enum option_kind {
     KIND_FLAG,      /* no value */
+    KIND_FORCE,     /* no value, or names of problems after "="; the option is repeatable */
     KIND_TEXT,      /* any text */
     KIND_WORD,      /* any text that is not empty */
     KIND_LIST,      /* any text; the option is repeatable */
@@ -61,8 +62,8 @@ enum option_error { OPTION_ERROR_NONE, OPTION_ERROR_UNKNOWN, OPTION_ERROR_LACKS_
 /* One occurrence of an option on the command line. */
 struct option_use {
     enum option_id id;
-    const char *value;
-    int words_before; /* the number of non-option words that precede it */
+    const char *value; /* NULL if it has none */
+    int words_before;  /* the number of non-option words that precede it */
 };
 
 /* The user's unvalidated input. The strings point into argv and the environment. */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/backup/member_progress.h"
 #include "ctl/client/fields.h"
@@ -133,7 +133,7 @@ int run_restore(struct ctl *ctl)
     if (present.keys == 0 && present.cluster != backup.cluster)
         explain_users(&file, ctl->args.operands[0]);
     check_auth(&ctl->args, &file, present);
-    confirm_or_exit(&ctl->args, "Restore");
+    consent_confirm_or_exit(&ctl->args, "Restore");
     send_backup(ctl, &file.spool, present);
     backup_file_close(&file);
     if (ctl->args.json)
@@ -181,7 +181,7 @@ static enum txn_conditions choose_conditions(const struct arguments *args)
 {
     if (args->missing) /* it never overwrites, even with -force */
         return TXN_CONDITIONAL;
-    return args->force ? TXN_FORCED : TXN_FORCEABLE;
+    return consent_is_forced(args, PROBLEM_CHANGED) ? TXN_FORCED : TXN_FORCEABLE;
 }
 
 int run_restore_part(struct ctl *ctl)

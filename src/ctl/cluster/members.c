@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -165,7 +165,8 @@ static struct request request_of(const struct reconfig *r, const char *query)
 /* Prints what the cluster would be like, or ends the process if the leader would refuse. */
 static void show_dry_run(struct ctl *ctl, const struct reconfig *r)
 {
-    struct request dry_run = request_of(r, ctl->args.force ? "?dry-run&force=1" : "?dry-run&force=0");
+    struct request dry_run =
+        request_of(r, consent_is_forced(&ctl->args, PROBLEM_QUORUM) ? "?dry-run&force=1" : "?dry-run&force=0");
 
     client_request_or_exit(&ctl->client, &dry_run);
     http_request_clear(&dry_run.http);
@@ -184,9 +185,9 @@ int run_reconfigure(struct ctl *ctl)
     parse_reconfig(&ctl->args, &r);
     if (!r.action->lacks_dry_run)
         show_dry_run(ctl, &r);
-    confirm_or_exit(&ctl->args, "%s %s", r.action->name, r.subject);
+    consent_confirm_or_exit(&ctl->args, "%s %s", r.action->name, r.subject);
 
-    bool forces = ctl->args.force && !r.action->lacks_dry_run;
+    bool forces = consent_is_forced(&ctl->args, PROBLEM_QUORUM) && !r.action->lacks_dry_run;
     struct request request = request_of(&r, forces ? "?force" : "");
     request.at_most_once = true;
     client_request_or_exit(&ctl->client, &request);

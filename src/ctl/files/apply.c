@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/files/directory.h"
 #include "ctl/files/gitignore.h"
@@ -224,7 +225,7 @@ static void check_spelling(struct files *files, struct view name)
         return;
     warnx("warning: this file system lists %s in lower case, so the file does not match its key",
           directory_format_path(&files->directory, name));
-    if (files->args->prune && !files->args->force && !files->args->check)
+    if (files->args->prune && !files->args->check && !consent_is_forced(files->args, PROBLEM_PRUNE))
         errx(EXIT_REFUSED, "nothing was changed: -prune would rename keys to lower case. Use a file system that "
                            "preserves case, or add -force");
 }
@@ -272,7 +273,7 @@ int run_apply(struct ctl *ctl)
     directory_open(&files.directory, args->operands[0], (struct directory_filter){excludes_entry, &files});
     refuse_kubernetes_volume(&files.directory);
     check_entries(&files);
-    if (files.directory.count == 0 && !args->force)
+    if (files.directory.count == 0 && !consent_is_forced(args, PROBLEM_EMPTY))
         errx(EXIT_REFUSED, "nothing was changed: %s has no files%s%s", files.directory.path,
              files.has_excluded ? " that are not excluded" : "",
              args->prune ? ", so -prune would delete all keys of the prefix. Check the directory, or add -force" : "");

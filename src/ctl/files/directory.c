@@ -22,6 +22,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
@@ -39,7 +40,7 @@ struct operand directory_parse_prefix(const struct arguments *args)
 {
     const struct operand prefix = operand_parse_prefix(args);
 
-    if (!args->force && operand_ends_within_word(&prefix))
+    if (operand_ends_within_word(&prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE,
              "with this prefix the file x maps to the key %sx: did you mean -prefix %s/? If not, add -force",
              prefix.encoded, prefix.encoded);

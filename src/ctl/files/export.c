@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/files/directory.h"
 #include "ctl/files/manifest.h"
@@ -182,12 +183,12 @@ static void check_no_file_is_a_directory(struct exporting *e)
 /* When all instances of a service have expired, its prefix is empty. */
 static bool allows_no_keys(const struct arguments *args)
 {
-    return args->follow && (args->force || args->include_ttl);
+    return args->follow && (args->include_ttl || args->forced.is_bare || args->forced.is_named[PROBLEM_EMPTY]);
 }
 
 static void exit_if_unusable(const struct exporting *e)
 {
-    if (e->unusable > 0 && !e->args->force)
+    if (e->unusable > 0 && !consent_is_forced(e->args, PROBLEM_UNUSABLE))
         errx(EXIT_REFUSED,
              "nothing was written, because %s cannot be used as file name%s: use another prefix, or skip such keys "
              "with -force",
@@ -452,7 +453,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     if (e.has_changed_files || !is_repetition(&e))
         print_result(args, &e);
     output_flush();
-    if (e.colliding > 0 && !args->force)
+    if (e.colliding > 0 && !consent_is_forced(args, PROBLEM_UNUSABLE))
         errx(EXIT_REFUSED,
              "the export lacks %s because names collide: use a case-sensitive file system, rename the keys or files, "
              "or accept this with -force",

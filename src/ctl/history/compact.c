@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -78,7 +78,7 @@ int run_compact(struct ctl *ctl)
         if (!args->json)
             printf("The changes before revision %" PRIu64 " will be discarded, and cannot be read or undone.\n",
                    revision);
-        confirm_or_exit(args, "Compact");
+        consent_confirm_or_exit(args, "Compact");
         send_compaction(&ctl->client, revision);
         compact_revision = await_compact_revision(&ctl->client, revision);
     }

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -383,7 +383,7 @@ static void bind_to_plan(const struct arguments *args, struct undoing *u, const 
     if (u->revision != 0)
         return;
     snprintf(u->to.text, sizeof u->to.text, "%ld", field_number(plan, "to"));
-    if (!args->force)
+    if (!consent_is_forced(args, PROBLEM_CHANGED))
         u->seen = field_number(plan, "revision");
 }
 
@@ -410,7 +410,7 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
 static int run_undo(struct ctl *ctl, struct undoing *u)
 {
     show_dry_run(ctl, u);
-    confirm_or_exit(&ctl->args, "Undo");
+    consent_confirm_or_exit(&ctl->args, "Undo");
 
     struct request request = request_of(u);
     request.at_most_once = true;

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -57,7 +58,7 @@ static struct operand parse_prefix(const struct arguments *args)
     if (args->prefix == NULL && !args->all)
         errx(EXIT_USAGE, "-format requires -prefix PREFIX, or -all to import the names without a prefix");
     const struct operand prefix = operand_parse_prefix(args);
-    if (!args->force && operand_ends_within_word(&prefix))
+    if (operand_ends_within_word(&prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE,
              "with this prefix the name x maps to the key %sx: did you mean -prefix %s/? If not, add -force",
              prefix.encoded, prefix.encoded);
@@ -176,9 +177,9 @@ static uint64_t import_format(struct ctl *ctl)
 
     if (count == 0)
         errx(EXIT_UNMET, "%s has no keys", tree.source.name);
-    if (format->parse == import_parse_etcd && !ctl->args.force)
+    if (format->parse == import_parse_etcd && !ctl->args.forced.is_bare)
         import_require_values(&tree.source, keys);
-    if (tree.is_partial && ctl->args.prune && !ctl->args.force)
+    if (tree.is_partial && ctl->args.prune && !consent_is_forced(&ctl->args, PROBLEM_PRUNE))
         errx(EXIT_REFUSED, "nothing was written: -prune would also delete the keys that the warning describes. Omit "
                            "-prune, or add -force");
     large_txn_open(&txn, TXN_FORCED);
@@ -209,7 +210,7 @@ static bool is_json_lines(const struct arguments *args)
         return false;
     if (args->prefix != NULL || args->all)
         return false;
-    return !args->force && !args->prune;
+    return !args->forced.is_bare && !args->prune;
 }
 
 int run_import(struct ctl *ctl)

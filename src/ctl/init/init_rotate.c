@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/init/init_probe.h"
@@ -118,7 +119,7 @@ static void require_of_members(const struct rotation *r, enum probe_goal goal, c
     case PROBE_UNREACHABLE:
         if (goal == PROBE_REFUSES_OLD)
             errx(EXIT_NOT_APPLIED, "the rotation is not verified: repeat this when every member is running");
-        if (!r->args->force)
+        if (!consent_is_forced(r->args, PROBLEM_IN_USE))
             errx(EXIT_NOT_APPLIED, "nothing was changed: remove a member that is gone with raftctl members remove and "
                                    "raftctl init remove, or add -force if it is only down");
         warnx("continuing because of -force");

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "ctl/args/consent.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/key_sets/listing.h"
@@ -97,9 +98,9 @@ static const char *name_error_of(struct view path, const struct arguments *args)
 
     if (error != NULL)
         return error;
-    if (args->force && memchr(path.data, ':', path.size) != NULL)
+    if (args->forced.is_bare && memchr(path.data, ':', path.size) != NULL)
         return "a colon is accepted only without -force; a slash gives the same name";
-    if (args->force && memchr(path.data, '[', path.size) != NULL)
+    if (args->forced.is_bare && memchr(path.data, '[', path.size) != NULL)
         return "a list index is accepted only without -force; /0 gives the same name as [0]";
     return NULL;
 }
@@ -160,7 +161,8 @@ static enum outcome add_prefix(struct variables *all, struct ctl *ctl, int sourc
 
     if (outcome == OUTCOME_DONE) {
         const size_t count_before = all->count;
-        const bool may_be_empty = ctl->args.is_prefix_optional[source] || ctl->args.force;
+        const bool may_be_empty = ctl->args.is_prefix_optional[source] || ctl->args.forced.is_bare ||
+                                  ctl->args.forced.is_named[PROBLEM_EMPTY];
         struct record r;
 
         while (listing_next(&listing, &r))
@@ -285,7 +287,7 @@ struct bytes environment_read(struct ctl *ctl)
         qsort(all.items, all.count, sizeof *all.items, compare_variables);
     reject_duplicates(&all);
     const size_t unusable = remove_unusable(&all);
-    if (unusable > 0 && !ctl->args.force)
+    if (unusable > 0 && !consent_is_forced(&ctl->args, PROBLEM_UNUSABLE))
         errx(EXIT_REFUSED,
              "%s cannot be used; -force skips such keys, but also accepts an empty prefix, and skips names "
              "with a colon or a list index",

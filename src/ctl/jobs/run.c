@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/host_names.h"
 #include "ctl/ctl.h"
@@ -163,7 +164,7 @@ static void check_prefix(const struct arguments *args, const char *text)
 
     if (prefix.decoded_size == 0) /* it may be a variable that was not set */
         errx(EXIT_USAGE, "a prefix is empty, and would match all keys");
-    if (!args->force && operand_ends_within_word(&prefix))
+    if (operand_ends_within_word(&prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE,
              "with this prefix the key %sx sets the variable X: did you mean -prefix %s/? If not, add -force",
              prefix.encoded, prefix.encoded);

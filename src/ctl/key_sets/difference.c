@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/key_sets/large_txn.h"
@@ -269,11 +269,11 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
 
     const size_t parts = large_txn_finish(&d.txn);
     if (parts > 0) {
-        if (!ctl->args.force)
+        if (!ctl->args.forced.is_bare && !ctl->args.forced.is_named[PROBLEM_PRUNE])
             refuse_unrelated_source(&d);
         if (parts > 1 && !ctl->args.json)
             printf("This takes %zu revisions, and clients will see the states between them.\n", parts);
-        confirm_or_exit(&ctl->args, "%s", wanted->question);
+        consent_confirm_or_exit(&ctl->args, "%s", wanted->question);
         send_changes(&d, ctl);
     }
     large_txn_close(&d.txn);

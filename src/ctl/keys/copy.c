@@ -1,6 +1,7 @@
 /* The subcommands cp and mv: the keys of FROM, under their new names, are the wanted keys of TO. */
 #include <err.h>
 
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -48,7 +49,7 @@ static void check_keys(const struct arguments *args, const struct copy *c)
         errx(EXIT_USAGE, "the second argument is empty");
     if (view_equal(view_of_operand(&c->from), view_of_operand(&c->to)))
         errx(EXIT_USAGE, "both arguments are the key %s", c->to.encoded);
-    if (args->force || !ends_with_slash(&c->to))
+    if (!ends_with_slash(&c->to) || consent_is_forced(args, PROBLEM_PREFIX))
         return;
     if (ends_with_slash(&c->from))
         errx(EXIT_USAGE, "these look like prefixes: did you mean %s -prefix %s %s? If not, add -force", args->name,
@@ -71,7 +72,7 @@ static void open_key(struct ctl *ctl, struct copy *c)
 
 static void check_end_of_prefix(const struct arguments *args, const struct operand *prefix)
 {
-    if (!args->force && operand_ends_within_word(prefix))
+    if (operand_ends_within_word(prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE, "the prefix %s also includes %sx: did you mean %s/? If not, add -force", prefix->encoded,
              prefix->encoded, prefix->encoded);
 }

@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -118,7 +118,7 @@ int run_del_prefix(struct ctl *ctl)
     struct operand prefix = operand_parse_prefix(&ctl->args);
 
     show_dry_run(ctl, &prefix);
-    confirm_or_exit(&ctl->args, "Delete");
+    consent_confirm_or_exit(&ctl->args, "Delete");
 
     struct request deletion = deletion_of(&prefix);
     deletion.at_most_once = true;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/args/confirm.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/client/token.h"
@@ -49,7 +49,8 @@ static enum outcome post(struct ctl *ctl, const json_t *body, const char *query)
     char *text = json_dumps(body, JSON_COMPACT);
     struct request request = {.http = {.method = "POST", .body = view_of_text(text)}, .at_most_once = true};
 
-    http_set_path(&request.http, "/users/%s%sforce=%d", verb_of(ctl->args.name), query, ctl->args.force);
+    http_set_path(&request.http, "/users/%s%sforce=%d", verb_of(ctl->args.name), query,
+                  consent_is_forced(&ctl->args, PROBLEM_LOCKOUT));
     const enum outcome outcome = user_send_request(&ctl->client, &request);
     http_request_clear(&request.http);
     free(text);
@@ -226,7 +227,7 @@ static int set_auth(struct ctl *ctl, json_t *enabled)
     json_auto_t *body = json_pack("{s:o}", "on", enabled);
 
     show_dry_run(ctl, body);
-    confirm_or_exit(&ctl->args, "%s authentication", json_is_true(enabled) ? "Enable" : "Disable");
+    consent_confirm_or_exit(&ctl->args, "%s authentication", json_is_true(enabled) ? "Enable" : "Disable");
     json_decref(change_or_exit(ctl, body));
     return EXIT_DONE;
 }

@@ -30,7 +30,8 @@ done
 gives 0 '^db1$' run -prefix app/ -prefix none/ -force -- printenv DB_HOST
 gives 64 'did you mean -prefix pro/' run -prefix app/ -prefix pro -- true
 gives 0 '^db2$' run -prefix prod/db_ -- printenv HOST
-gives 0 'trailing slash' run -prefix app -force -- true
+gives 2 'trailing slash' run -prefix app -force -- true # accepts the prefix, but not the loss of keys
+gives 0 'trailing slash' run -prefix app -force=prefix,unusable -- true
 gives 0 '^db1$' run -prefix app/ -optional-prefix none/ -- printenv DB_HOST
 gives 0 '^db2$' run -prefix app/ -optional-prefix prod/ -- printenv DB_HOST
 gives 0 '^db1$' run -optional-prefix prod/ -prefix app/ -- printenv DB_HOST
