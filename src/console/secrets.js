@@ -14,6 +14,7 @@ const MYSQL_PASSWORD = /:([^ \t\r\n"<>:]+|:)@tcp\(/;
 
 const NAME = /[\w.[\]-]+/g;
 const FIELD_ONLY = /^authorization$|[^a-z]key$/i; // APP_KEY and signingKey
+const SECRET_MANIFEST = /kind[ \t\\"']*:[ \t\\"']*Secret(?![\w.[\]-])/, DATA_FIELD = /^(data|stringData)$/; // Kubernetes
 const REST_OF_TAG = /[^<>]*>/y, ATTRIBUTE_END = /">/y, OPTION_END = / [ \t]*/y;
 const ASSIGNMENT = /[\\"'\]]*[ \t]*(=>|:=|[=:])[ \t]*/y;
 // Within a line, token-service:8080 is a port, or the tag of an image.
@@ -24,8 +25,14 @@ const NO_VALUE = /(""|'')([ \t\r\n,;)\]}/>]|$)|(true|false|null)([,}\r\n]|$)|(\r
 /** @param {string} name */
 const withWordsApart = name => name.replace(/([a-z])([A-Z])/g, '$1 $2');
 
-/** @param {Bytes} name */
-export const isSensitive = name => SENSITIVE.test(name) || SENSITIVE_WORD.test(withWordsApart(name));
+/** @param {string} name */
+const hasSensitiveWord = name => SENSITIVE.test(name) || SENSITIVE_WORD.test(withWordsApart(name));
+
+/** @param {string} name */
+const isSensitiveField = name => hasSensitiveWord(name) || FIELD_ONLY.test(withWordsApart(name));
+
+/** @param {Bytes} key Its last component counts as a field. */
+export const isSensitive = key => hasSensitiveWord(key) || isSensitiveField(key.slice(key.lastIndexOf('/') + 1));
 
 /** @type {(pattern: RegExp, text: string, offset: number) => boolean} The pattern must be sticky. */
 function matchesAt(pattern, text, offset) {
@@ -51,12 +58,13 @@ function hasValue(text, begin, end) {
 
 /** @param {string} text */
 function hasSensitiveField(text) {
+  const hidesData = SECRET_MANIFEST.test(text);
   let followsSensitive = false; // as in Kubernetes: {name: DB_PASSWORD, value: x}
   for (const {0: name, index = 0} of text.matchAll(NAME)) {
     const isClosingTag = text[index - 1] === '/' && text[index + name.length] === '>';
     if (isClosingTag) continue;
     const isPaired = followsSensitive && name.toLowerCase() === 'value';
-    followsSensitive = isSensitive(name) || FIELD_ONLY.test(withWordsApart(name));
+    followsSensitive = isSensitiveField(name) || (hidesData && DATA_FIELD.test(name));
     if ((followsSensitive || isPaired) && hasValue(text, index, index + name.length)) return true;
   }
   return false;

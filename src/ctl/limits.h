@@ -176,9 +176,6 @@ constexpr size_t DIRECTORY_READ_BYTES = 65536;
 /* Before it changes many keys, raftctl prints a preview. Without -diff, the preview lists at most
  * this many keys for each kind of change, such as created or deleted. */
 constexpr unsigned PREVIEW_KEYS_MAX = 20;
-/* Maximum size of a key's old and new values together for which a preview without -diff shows the
- * changed lines. */
-constexpr size_t PREVIEW_DIFF_MAX_BYTES = 65536;
 
 /* Maximum number of keys that one request fetches when raftctl lists the keys of a past revision.
  * The number is large because the member scans all later changes for each request. */

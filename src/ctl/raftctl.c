@@ -197,10 +197,11 @@ static const struct subcommand subcommands[] = {
      .run = run_history,
      .max_operands = 1,
      .options = {OPTION_PREFIX, OPTION_SINCE, OPTION_UNTIL, OPTION_USER, OPTION_KIND, OPTION_REVISION, OPTION_DIFF,
-                 OPTION_LIMIT, OPTION_BEFORE, OPTION_ARCHIVE, OPTION_CLUSTER},
+                 OPTION_SHOW_SECRETS, OPTION_LIMIT, OPTION_BEFORE, OPTION_ARCHIVE, OPTION_CLUSTER},
      .traits = REPEATS_PREFIX,
      .usage = "[KEY | -prefix PREFIX...] [-since WHEN] [-until WHEN] [-user USER] [-kind KIND,...]\n"
-              "                       [-revision N] [-diff] [-limit N] [-before N] [-archive DIR [-cluster ID]]",
+              "                       [-revision N] [-diff] [-show-secrets] [-limit N] [-before N]\n"
+              "                       [-archive DIR [-cluster ID]]",
      .summary = "Shows who has changed what, and when.",
      .example = "raftctl history app/colour -diff"},
     {.name = "undo",

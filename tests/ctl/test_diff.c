@@ -32,7 +32,7 @@ static const char *end_capture(void)
 static const char *diff_of_views(struct view before, struct view after)
 {
     begin_capture();
-    diff_print((struct diff_texts){.before = before, .after = after});
+    diff_print_as((struct diff_texts){before, after}, (struct diff_texts){before, after});
     return end_capture();
 }
 

@@ -80,9 +80,9 @@ OPTION(OPTION_USER, KIND_WORD, user, "user", "USER", .text = "only changes made 
 OPTION(OPTION_KIND, KIND_WORD, kind, "kind", "KIND,...",
        .text = "only keys that were created, changed, deleted or expired", .choices = "created changed deleted expired")
 OPTION(OPTION_BY, KIND_WORD, by, "by", "USER", .text = "undo only changes made by this user")
-OPTION(OPTION_DIFF, KIND_FLAG, diff, "diff", .text = "show the lines that were removed and added")
+OPTION(OPTION_DIFF, KIND_FLAG, diff, "diff", .text = "show values, as lines that are removed and added")
 OPTION(OPTION_SHOW_SECRETS, KIND_FLAG, show_secrets, "show-secrets",
-       .text = "do not mask passwords and tokens in the preview")
+       .text = "show values, and do not mask passwords and tokens")
 OPTION(OPTION_LIMIT, KIND_NUMBER, limit, "limit", "N", .text = "maximum number of rows", .stage = STAGE_AFTER_CLIENT)
 OPTION(OPTION_DEPTH, KIND_NUMBER, depth, "depth", "N", .text = "levels of directories to show; default: 1")
 OPTION(OPTION_BEFORE, KIND_BEFORE, before, "before", "N", .text = "only changes or backups before this point",

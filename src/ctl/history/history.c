@@ -161,7 +161,7 @@ int run_history(struct ctl *ctl)
     struct history h = {
         .args = args,
         .subject = operand_parse(subject_of(args)),
-        .table = {.rows = rows_for(args), .with_diffs = args->diff},
+        .table = {.args = args, .rows = rows_for(args)},
     };
     bool has_more = true;
     bool is_intact = true;

@@ -12,7 +12,6 @@
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
 #include "ctl/key_sets/preview.h"
-#include "ctl/key_sets/syntax.h"
 #include "ctl/limits.h"
 #include "wire/base64.h"
 #include "wire/key.h"
@@ -80,13 +79,6 @@ static size_t binary_size(const json_t *record)
     return value.size;
 }
 
-static bool gets_diff(const struct history_table *table, const json_t *change)
-{
-    if (field_is_true(change, "previous_compacted"))
-        return false;
-    return table->with_diffs && !is_binary(change) && !is_binary(json_object_get(change, "previous"));
-}
-
 static bool keeps_value(const json_t *change)
 {
     const json_t *previous = json_object_get(change, "previous");
@@ -95,73 +87,82 @@ static bool keeps_value(const json_t *change)
     return json_equal(json_object_get(change, name), json_object_get(previous, name));
 }
 
+static bool can_have_diff(const json_t *change)
+{
+    if (field_is_true(change, "previous_compacted"))
+        return false;
+    return !is_binary(change) && !is_binary(json_object_get(change, "previous"));
+}
+
+static bool is_masked(const struct arguments *args, const json_t *change)
+{
+    uint8_t decoded[COMMAND_KEY_MAX];
+    struct view key = field_view(change, "key");
+
+    (void)key_decode(key, decoded, &key); /* an invalid encoding is examined as it is */
+    return preview_masks(args, key);
+}
+
+static bool gets_diff(const struct history_table *table, const json_t *change)
+{
+    return table->args->diff && can_have_diff(change) && !is_masked(table->args, change);
+}
+
+/* Who names one key asks for its values. */
+static bool shows_values(const struct history_table *table)
+{
+    return table->rows == HISTORY_OF_KEY || preview_shows_values(table->args);
+}
+
 static void print_value(const struct history_table *table, const json_t *change)
 {
+    const size_t size = field_view(change, "value").size;
+
     if (keeps_value(change)) {
         fputs(": the same value", stdout);
     } else if (is_binary(change)) {
         printf(": %zu bytes that are not text", binary_size(change));
+    } else if (!shows_values(table)) {
+        printf(": %zu byte%s", size, size == 1 ? "" : "s");
+    } else if (is_masked(table->args, change)) {
+        fputs(": " PREVIEW_MASKED, stdout);
     } else if (!gets_diff(table, change)) {
         fputs(": ", stdout);
-        visible_print_quoted(field_view(change, "value"), HISTORY_VALUE_CHARACTERS_MAX);
+        preview_print_value(table->args, field_view(change, "value"));
     }
 }
 
-static struct diff_texts values_of(const json_t *change)
+/* Follows the verb. */
+static void print_key_and_value(const struct history_table *table, const json_t *change)
 {
-    return (struct diff_texts){.before = field_view(json_object_get(change, "previous"), "value"),
-                               .after = field_view(change, "value")};
-}
-
-static void print_change(const struct history_table *table, const json_t *change)
-{
-    fputs(verb_of(change), stdout);
     if (table->rows == HISTORY_OF_KEYS) {
         putchar(' ');
         visible_print_text(field_text(change, "key"));
     }
     if (!field_is_true(change, "deleted"))
         print_value(table, change);
+    else if (table->args->diff && is_masked(table->args, change))
+        fputs(": " PREVIEW_MASKED, stdout);
     if (field_exists(change, "ttl"))
         printf(", for %ld s", field_number(change, "ttl"));
     putchar('\n');
-    if (gets_diff(table, change))
-        diff_print(values_of(change));
+    if (!gets_diff(table, change))
+        return;
+    preview_print_diff(table->args,
+                       (struct diff_texts){.before = field_view(json_object_get(change, "previous"), "value"),
+                                           .after = field_view(change, "value")});
 }
 
-static void print_planned_value(const struct arguments *args, const json_t *change)
+static void print_change(const struct history_table *table, const json_t *change)
 {
-    const struct history_table table = {.rows = HISTORY_OF_KEYS, .with_diffs = true};
-
-    if (field_has_text(change, "value") && !gets_diff(&table, change)) {
-        fputs(": ", stdout);
-        preview_print_value(args, field_view(change, "value"));
-    } else if (!field_is_true(change, "deleted")) {
-        print_value(&table, change);
-    }
-    putchar('\n');
-    if (gets_diff(&table, change))
-        preview_print_diff(args, values_of(change));
+    fputs(verb_of(change), stdout);
+    print_key_and_value(table, change);
 }
 
 void history_table_print_planned(const struct arguments *args, const json_t *change)
 {
-    const bool deletes = field_is_true(change, "deleted");
-    uint8_t decoded[COMMAND_KEY_MAX];
-    struct view key = field_view(change, "key");
-    struct why fault;
-
-    (void)key_decode(key, decoded, &key); /* an invalid encoding is examined as it is */
-    fputs(deletes ? "delete " : "restore ", stdout);
-    visible_print_text(field_text(change, "key"));
-    if (preview_masks(args, key))
-        puts(": " PREVIEW_MASKED);
-    else
-        print_planned_value(args, change);
-    if (!field_exists(change, "value"))
-        return;
-    if (syntax_find_fault(&(struct record){.key = key, .value = field_view(change, "value")}, &fault))
-        syntax_warn(key, &fault);
+    fputs(field_is_true(change, "deleted") ? "delete" : "restore", stdout);
+    print_key_and_value(&(struct history_table){.args = args, .rows = HISTORY_OF_KEYS}, change);
 }
 
 /* ---- the table ---- */

@@ -14,8 +14,8 @@ enum history_rows {
 };
 
 struct history_table {
+    const struct arguments *args; /* for -diff and -show-secrets */
     enum history_rows rows;
-    bool with_diffs; /* true to print a diff below each change, not the start of its value */
     /* The column widths, initially zero. Each call of history_table_print may widen them. */
     int revision_width, user_width, client_width;
 };

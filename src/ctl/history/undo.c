@@ -59,12 +59,12 @@ static void print_group(const json_t *response, const struct group *group)
 }
 
 /* The revision's row of the history lets the user notice a mistyped number. */
-static void print_revision(struct client *client, uint64_t revision)
+static void print_revision(struct client *client, const struct undoing *u)
 {
     struct request r = {};
-    struct history_table table = {.rows = HISTORY_SUMMARIES};
+    struct history_table table = {.args = u->args, .rows = HISTORY_SUMMARIES};
 
-    http_set_path(&r.http, "/history/?revision=%" PRIu64 "&summary", revision);
+    http_set_path(&r.http, "/history/?revision=%" PRIu64 "&summary", u->revision);
     client_request_or_exit(client, &r);
     http_request_clear(&r.http);
     json_auto_t *rows = fields_parse_lines(&client->body);
@@ -113,7 +113,7 @@ static void print_plan(struct client *client, const struct undoing *u, const jso
     if (u->args->diff)
         print_diffs(u->args, plan);
     if (u->revision != 0) {
-        print_revision(client, u->revision);
+        print_revision(client, u);
         printf("The undo of revision %" PRIu64 " will\n", u->revision);
     } else {
         print_heading(u->args, field_number(plan, "to"));

@@ -238,11 +238,6 @@ void diff_print_encoding(struct diff_texts texts)
         puts(INDENT "\\ Windows line endings (CR LF) were added");
 }
 
-void diff_print(struct diff_texts texts)
-{
-    diff_print_as(texts, texts);
-}
-
 void diff_print_as(struct diff_texts texts, struct diff_texts shown)
 {
     struct search s = {.before = lines_new(texts.before, shown.before), .after = lines_new(texts.after, shown.after)};

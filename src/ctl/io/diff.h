@@ -8,10 +8,9 @@ struct diff_texts {
     struct view before, after;
 };
 
-/* Prints the diff. Each line is indented, and escaped for a terminal (visible.h). */
-void diff_print(struct diff_texts texts);
 /* Compares `texts`, but prints the corresponding lines of `shown`, which are masked versions of
- * them. A changed secret thus appears as a changed line. */
+ * them. A changed secret thus appears as a changed line. Each line is indented, and escaped for a
+ * terminal (visible.h). */
 void diff_print_as(struct diff_texts texts, struct diff_texts shown);
 /* Prints no diff, but only remarks about a byte-order mark (UTF-8 or UTF-16) or CR LF line endings
  * in the texts. Editors and git on Windows add these silently. The texts may be binary. */

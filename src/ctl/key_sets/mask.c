@@ -11,6 +11,7 @@
 
 #define MASK   "********"
 #define BLANKS " \t"
+#define QUOTES "\\\"'" /* within a JSON string they are escaped */
 #define DIGITS "0123456789"
 /* Characters that end a URL or an encoded key. */
 #define WORD_ENDS " \t\r\n\"<>"
@@ -324,8 +325,29 @@ static struct span find_name(const struct scan *s, size_t at)
     return name;
 }
 
+/* Kubernetes: "kind: Secret", in YAML or JSON. */
+static bool has_secret_manifest(const struct scan *s)
+{
+    for (size_t at = find_word(s, 0, "kind"); at < s->text.size; at = find_word(s, at + 1, "kind")) {
+        const size_t colon = skip_any(s, at + strlen("kind"), BLANKS QUOTES);
+
+        if (!is_one_of(s, colon, ":"))
+            continue;
+        const size_t kind = skip_any(s, colon + 1, BLANKS QUOTES);
+        if (has_at(s, kind, "Secret") && !is_in_name(s, kind + strlen("Secret")))
+            return true;
+    }
+    return false;
+}
+
+static bool is_data_field(struct view name)
+{
+    return view_equal(name, view_of_text("data")) || view_equal(name, view_of_text("stringData"));
+}
+
 static void mark_fields(const struct scan *s)
 {
+    const bool hides_data = has_secret_manifest(s);
     bool follows_sensitive = false; /* as in Kubernetes: {name: DB_PASSWORD, value: x} */
     size_t at = 0;
 
@@ -337,7 +359,7 @@ static void mark_fields(const struct scan *s)
         at = name.end;
         if (follows(s, name, '/') && is_one_of(s, name.end, ">")) /* a closing tag */
             continue;
-        follows_sensitive = sensitive_field(word);
+        follows_sensitive = sensitive_field(word) || (hides_data && is_data_field(word));
         if (!follows_sensitive && !is_paired)
             continue;
 

@@ -1,6 +1,9 @@
-/* mask.h -- hides the secrets within a value: private keys, passwords in URLs, and fields whose
- * names are sensitive (sensitive.h). The value's format is unknown, so when the end of a secret is
- * in doubt, more is hidden.
+/* mask.h -- hides the secrets within a value: private keys, passwords in URLs, fields whose names
+ * are sensitive (sensitive.h), and the data of a Kubernetes Secret. The value's format is unknown,
+ * so when the end of a secret is in doubt, more is hidden.
+ *
+ * No rules can be complete, so these are only a second defence, and are not to be extended. The
+ * first defence is that values are printed only on request.
  *
  * The console finds secrets by the same rules (console/secrets.js). tests/e2e/ctl/masks.sh checks
  * both. */

@@ -23,6 +23,11 @@ static const struct {
     [FATE_UNCHANGED] = {NULL, "unchanged"}, [FATE_KEPT] = {NULL, "kept"},
 };
 
+bool preview_shows_values(const struct arguments *args)
+{
+    return args->diff || args->show_secrets;
+}
+
 bool preview_masks(const struct arguments *args, struct view key)
 {
     return !args->show_secrets && sensitive_key(key);
@@ -80,7 +85,7 @@ void preview_count(struct preview *p, enum fate fate)
 /* Each fate has its own first keys, so that many new ones hide no deletion. */
 static bool are_all_named(const struct preview *p, enum fate fate)
 {
-    return p->args->diff || p->counts[fate] <= PREVIEW_KEYS_MAX;
+    return preview_shows_values(p->args) || p->counts[fate] <= PREVIEW_KEYS_MAX;
 }
 
 /* Counts the key. True: its line is begun, and the caller has to end it. */
@@ -99,29 +104,33 @@ static bool begin_line(struct preview *p, enum fate fate, struct view key)
     return true;
 }
 
+static void print_sizes(enum fate fate, struct diff_texts values)
+{
+    const size_t size = fate == FATE_DELETED ? values.before.size : values.after.size;
+
+    fputs(": ", stdout);
+    if (fate == FATE_CHANGED)
+        printf("from %zu to ", values.before.size);
+    printf("%zu byte%s\n", size, size == 1 ? "" : "s");
+}
+
 static bool shows_lines(const struct preview *p, struct diff_texts values)
 {
-    if (!p->args->diff && values.before.size + values.after.size > PREVIEW_DIFF_MAX_BYTES)
-        return false;
-    return text_is_utf8(values.before) && text_is_utf8(values.after);
+    return preview_shows_values(p->args) && text_is_utf8(values.before) && text_is_utf8(values.after);
 }
 
 static void show_change(struct preview *p, enum fate fate, struct view key, struct diff_texts values)
 {
     if (!begin_line(p, fate, key))
         return;
-    if (preview_masks(p->args, key) || preview_masks(p->args, p->original)) {
+    if (!shows_lines(p, values)) {
+        print_sizes(fate, values);
+    } else if (preview_masks(p->args, key) || preview_masks(p->args, p->original)) {
         puts(": " PREVIEW_MASKED);
-    } else if (fate != FATE_CHANGED && !p->args->diff) {
-        putchar(' ');
-        preview_print_value(p->args, fate == FATE_DELETED ? values.before : values.after);
-        putchar('\n');
-    } else if (shows_lines(p, values)) {
+    } else {
         putchar('\n');
         preview_print_diff(p->args, values);
         return;
-    } else {
-        printf(": from %zu to %zu bytes\n", values.before.size, values.after.size);
     }
     diff_print_encoding(values);
 }

@@ -1,7 +1,7 @@
 /* preview.h -- shows the changes that raftctl apply, cp, mv or the restore of a prefix is about to
  * make (difference.h). Each key's change is printed as the key is processed, and the totals follow.
- * Without -diff, the preview lists at most PREVIEW_KEYS_MAX keys for each kind of change, and omits
- * long values. */
+ * Without -diff, the preview lists at most PREVIEW_KEYS_MAX keys for each kind of change, with their
+ * sizes. It prints no value then, because no rule recognizes every secret. */
 #ifndef CTL_KEY_SETS_PREVIEW_H
 #define CTL_KEY_SETS_PREVIEW_H
 
@@ -41,6 +41,8 @@ struct preview {
     struct bytes key; /* a buffer for the percent-encoded key */
 };
 
+/* Returns whether the user has asked for values. */
+bool preview_shows_values(const struct arguments *args);
 /* Returns whether a preview must hide the value of this key, because its name suggests a secret. */
 bool preview_masks(const struct arguments *args, struct view key);
 /* These functions print the changed lines, or the beginning of a value in quotes. They mask the

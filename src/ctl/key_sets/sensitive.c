@@ -53,7 +53,7 @@ static bool is_sensitive_at(struct view key, size_t at)
     return is_word_boundary(key, at) && is_word_boundary(key, key.size - rest.size);
 }
 
-bool sensitive_key(struct view key)
+static bool has_sensitive_word(struct view key)
 {
     for (size_t at = 0; at < key.size; at++)
         if (is_sensitive_at(key, at))
@@ -65,11 +65,19 @@ bool sensitive_field(struct view name)
 {
     const size_t size = strlen("key");
 
-    if (sensitive_key(name))
+    if (has_sensitive_word(name))
         return true;
     if (text_equals_in_any_case(name, "authorization"))
         return true;
     if (name.size <= size || !is_word_boundary(name, name.size - size))
         return false;
     return text_equals_in_any_case(view_of(name.data + name.size - size, size), "key");
+}
+
+bool sensitive_key(struct view key)
+{
+    const uint8_t *slash = key.size > 0 ? memrchr(key.data, '/', key.size) : NULL;
+    const size_t begin = slash != NULL ? (size_t)(slash + 1 - key.data) : 0;
+
+    return has_sensitive_word(key) || sensitive_field(view_of(key.data + begin, key.size - begin));
 }

@@ -6,8 +6,9 @@
 
 #include "base/bytes.h"
 
-bool sensitive_key(struct view key);
-/* For a field within a value. A few more names count there, such as APP_KEY. */
+/* For a field within a value. Besides words such as "password", names such as APP_KEY count. */
 bool sensitive_field(struct view name);
+/* A key's last component counts as a field, since import turns fields into such components. */
+bool sensitive_key(struct view key);
 
 #endif

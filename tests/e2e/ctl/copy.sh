@@ -159,8 +159,6 @@ gives 0 '^raftctl: warning: the new value of app/a.json is not valid JSON, at li
 equals "the value is stored anyway" $'{\n"a": }' "$(ctl get app/a.json)"
 ctl put app/b $'a: 1\n b: 2'
 gives 0 'b.yml is not valid YAML, at line 2: .*1 key would get a value that does not parse' cp app/b app/b.yml -dry-run
-set_key app/a.json '{}'
-gives 0 'app/a.json is not valid JSON, at line 2' undo "$revision" -diff -dry-run
 mkdir files
 for n in {10..39}; do echo '[' >"files/$n.yaml"; done
 gives 0 '29.yaml is not valid YAML.*warning: 30 keys would get.*"revision"' apply -prefix files/ files -yes -json

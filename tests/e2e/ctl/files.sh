@@ -30,7 +30,7 @@ echo '*.o' >site/.gitignore
 echo ref >site/.git/HEAD
 echo 'gitdir: ..' >site/sub/.git
 
-gives 3 'create app/db/main.conf "host = a\\nport = 1\\n".*create 11 keys.*give -yes' apply -prefix app/ site
+gives 3 'create app/db/main.conf: 18 bytes.*create 11 keys.*give -yes' apply -prefix app/ site
 check "no name reaches the terminal as it is" test "${said//$'\e'/}" = "$said"
 gives 0 'create 11 keys' apply -prefix app/ site -dry-run
 prints_nothing "without a terminal and without -yes nothing is written" ctl ls
@@ -54,7 +54,7 @@ printf 'host = b\nport = 1\n' >site/db/main.conf
 rm site/empty
 ctl put app/lock me -ttl 1h
 gives 0 $'change app/db/main.conf\n    -host = a\n    \\+host = b\n.*-prune would delete 1 key' \
-    apply -prefix app/ site -dry-run
+    apply -prefix app/ site -diff -dry-run
 gives 0 '^\{"created":0,"changed":1,"deleted":1,"skipped":1,"unchanged":9,"kept":0,"created_keys":\[\],'\
 '"changed_keys":\["app/db/main.conf"\],"deleted_keys":\["app/empty"\],"skipped_keys":\["app/lock"\]\}$' \
     apply -prefix app/ site -prune -dry-run -json
@@ -224,13 +224,12 @@ masks() {
 
 mkdir -p vault/secrets
 for name in .env prod.env DB_PASSWORD htpasswd apiToken secrets/db; do echo hunter2 >vault/$name; done
-masks apply -prefix v/ vault
 masks apply -prefix v/ vault -diff
-gives 0 'masked.*Done' apply -prefix v/ vault -yes
+gives 0 Done apply -prefix v/ vault -yes
 ctl backup vault.dump >/dev/null
 ctl put v/token hunter3
 ctl put v/.env hunter4
-masks apply -prefix v/ vault -prune
+masks apply -prefix v/ vault -prune -diff
 masks restore -prefix v/ vault.dump -diff
 masks undo "$(newest -limit 1)" -diff
 masks undo -prefix v/ -to "$before" -diff

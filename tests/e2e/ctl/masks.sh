@@ -9,8 +9,9 @@ RAFTCTL_SERVERS=$(at 1)
 start_cluster 1
 
 sensitive=(password DB_PASSWORD pass-word passwd passphrase pass.phrase pwd clientSecret TOKEN api_key apiKey API-KEY
-    'api key' private_key privateKey app.env DB_PASS dbPass pass passFile pw db.pw2 'é pass')
-ordinary=(bypass passage PASSIVE compass upward PWM api api__key key private environment)
+    'api key' private_key privateKey app.env DB_PASS dbPass pass passFile pw db.pw2 'é pass' APP_KEY
+    signingKey api__key Authorization)
+ordinary=(bypass passage PASSIVE compass upward PWM api monkey key private environment)
 expected=$(printf '%s\n' "${sensitive[@]}" | sort)
 
 mkdir files
@@ -21,15 +22,22 @@ done
 # masked_by ARGUMENT...: prints the names whose values that preview does not print.
 masked_by() {
     local name preview
-    preview=$(ctl "$@" -diff -dry-run)
+    preview=$(ctl "$@" -diff)
     for name in "${sensitive[@]}" "${ordinary[@]}"; do
         [[ $preview == *"<$name>"* ]] || echo "$name"
     done | sort
 }
 
-equals "apply masks these keys" "$expected" "$(masked_by apply -prefix m/ files)"
-gives 0 'undo [0-9]+' apply -prefix m/ files -yes
-equals "undo masks these keys" "$expected" "$(masked_by undo "${said##* }")"
+equals "apply masks these keys" "$expected" "$(masked_by apply -prefix m/ files -dry-run)"
+gives 0 'create m/api: 5 bytes.*undo [0-9]+' apply -prefix m/ files -yes
+applied=${said##* }
+greps_nothing "without -diff, the preview has no value" '<' <<<"$said"
+equals "undo masks these keys" "$expected" "$(masked_by undo "$applied" -dry-run)"
+equals "history masks these keys" "$expected" "$(masked_by history -revision "$applied" -limit 100)"
+lacks "which shows no value without -diff" '<' ctl history -revision "$applied"
+gives 0 'created: the value is masked' history m/APP_KEY
+gives 0 'created: "<APP_KEY>"' history m/APP_KEY -show-secrets
+gives 0 'created: "<api>"' history m/api
 
 # ---- secrets within values ----
 
@@ -59,6 +67,8 @@ run --password hunter2
 Authorization: Bearer hunter2
 APP_KEY=hunter2
 shop:hunter2@tcp(db)/shop
+kind: Secret\nstringData:\n  dsn: hunter2
+kind: ConfigMap\ndata:\n  a: b
 {"use_token":true, "key": "a", "monkey": 1}
 image: vault/secrets-operator:1.2
 -----BEGIN CERTIFICATE-----\nabc\n-----END CERTIFICATE-----
@@ -86,12 +96,15 @@ hides mv -prefix v/ w/ -diff
 echo A=1 >a.env
 hides import -prefix v/ -format env -prune -force -diff a.env
 ctl put m/secrets/db hunter2
-lacks "the name of the original masks its copy" hunter2 ctl cp m/secrets/db m/plain -dry-run
+lacks "the name of the original masks its copy" hunter2 ctl cp m/secrets/db m/plain -diff -dry-run
 ctl backup dump >/dev/null 2>&1
 ctl put v/15 '{"host": "db", "password": "hunter2 and more"}'
 ctl del v/13
 hides restore -prefix v/ dump
-gives 0 $'v/15\n +-\\{"host": "db", "password": "\\*{8}"\\}\n +\\+\\{"host"' restore -prefix v/ dump -dry-run
+gives 0 $'v/15\n +-\\{"host": "db", "password": "\\*{8}"\\}\n +\\+\\{"host"' restore -prefix v/ dump -diff -dry-run
+gives 0 'change v/15: from 46 to 37 bytes' restore -prefix v/ dump -dry-run
+lacks "history KEY masks secrets within values" hunter2 ctl history v/15
+lacks "also in a diff" hunter2 ctl history v/15 -diff
 
 if has_node; then
     cp "$top"/src/console/secrets.js .

@@ -70,13 +70,11 @@ ctl put app0 later
 ctl get -all >after-mistake
 same=$(ctl get app/same -json)
 
-gives 3 'The backup has 6 keys with the prefix app/, as of revision.*change app/color
-    -red
-    \+blue
-  create app/gone "two\\nlines"
+gives 3 'The backup has 6 keys with the prefix app/, as of revision.*change app/color: from 3 to 4 bytes
+  create app/gone: 9 bytes
   skip app/leased: it has a TTL or a lease
   skip app/lock: .*
-  delete app/new "1"
+  delete app/new: 1 byte
   skip app/session: .*
   change app/%FF%00: from 4 to 3000 bytes
 This will create 1 key, change 2 and delete 1: 1 unchanged, 3 skipped.*give -yes' restore -prefix app/ old.dump
