@@ -40,6 +40,8 @@ libapi_a_SOURCES = \
 	src/api/history/past.c \
 	src/api/history/past.h \
 	src/api/history/undo.c \
+	src/api/history/undo_txn.c \
+	src/api/history/undo_txn.h \
 	src/api/kv/bulk.c \
 	src/api/kv/bulk.h \
 	src/api/kv/kv.c \

@@ -11,7 +11,7 @@
 #define LISTING     KEYS ", folders, contains, preview"
 #define SIZES       "prefix, depth, limit, stale"
 #define HISTORY     "prefix, revision, since, until, user, kind, before, limit, summary, keys, previous, stale"
-#define UNDO        "revision, prefix, all, to, by, seen, dry-run, diff, limit"
+#define UNDO        "revision, prefix, all, to, by, seen, include-ttl, skip-ttl, dry-run, diff, limit"
 #define RECONFIGURE "dry-run, force"
 
 #define ALLOW_READ "GET, HEAD, OPTIONS"

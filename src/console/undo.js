@@ -42,6 +42,8 @@ function confirmUndo(title, parameters) {
   const dialog = openDialog(title, {label: 'Preview again', kind: 'primary', run: () => plan ? undo(plan) : preview()});
   /** @type {Plan | null} */
   let plan = null;
+  /** @type {import('./route.js').Query} */
+  let consent = {};
 
   /** @param {Plan} fresh */
   function show(fresh) {
@@ -71,10 +73,18 @@ function confirmUndo(title, parameters) {
       parameters.revision && ' Undo the later changes first.'));
   }
 
-  const preview = () => dryRun(parameters).then(show, showRefusal);
+  /** @param {unknown} error Confirming a preview that lists the skipped keys is consent. */
+  function previewWithSkipped(error) {
+    if (!asFailure(error).fields.skipped_keys) throw error;
+    consent = {'skip-ttl': '1'};
+    return dryRun({...parameters, ...consent});
+  }
+
+  const preview = () => dryRun(parameters).catch(previewWithSkipped).then(show, showRefusal);
 
   /** @param {Plan} seen An undo of a revision has its condition in itself. */
-  const undo = seen => postToLeader('undo' + query({...parameters, seen: parameters.to && String(seen.revision)})).then(
+  const undo = seen => postToLeader(
+    'undo' + query({...parameters, ...consent, seen: parameters.to && String(seen.revision)})).then(
     done => dialog.finish(`Changed ${count(done.restored + done.deleted, 'key')} in revision ${done.revision}`),
     showRefusal);
 

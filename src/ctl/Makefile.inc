@@ -179,6 +179,8 @@ raftctl_SOURCES = \
 	src/ctl/io/exit_status.h \
 	src/ctl/io/grid.c \
 	src/ctl/io/grid.h \
+	src/ctl/io/key_names.c \
+	src/ctl/io/key_names.h \
 	src/ctl/io/output.c \
 	src/ctl/io/output.h \
 	src/ctl/io/progress.c \
@@ -204,6 +206,8 @@ raftctl_SOURCES = \
 	src/ctl/key_sets/backup_file.h \
 	src/ctl/key_sets/difference.c \
 	src/ctl/key_sets/difference.h \
+	src/ctl/key_sets/exclusion.c \
+	src/ctl/key_sets/exclusion.h \
 	src/ctl/key_sets/from.c \
 	src/ctl/key_sets/from.h \
 	src/ctl/key_sets/large_txn.c \
@@ -216,6 +220,8 @@ raftctl_SOURCES = \
 	src/ctl/key_sets/preview.h \
 	src/ctl/key_sets/sensitive.c \
 	src/ctl/key_sets/sensitive.h \
+	src/ctl/key_sets/siblings.c \
+	src/ctl/key_sets/siblings.h \
 	src/ctl/key_sets/syntax.c \
 	src/ctl/key_sets/syntax.h \
 	src/ctl/key_sets/undo_offer.c \

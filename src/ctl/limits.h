@@ -176,6 +176,11 @@ constexpr size_t DIRECTORY_READ_BYTES = 65536;
 /* Before it changes many keys, raftctl prints a preview. Without -diff, the preview lists at most
  * this many keys for each kind of change, such as created or deleted. */
 constexpr unsigned PREVIEW_KEYS_MAX = 20;
+/* A message about a problem names this many keys, each cut to this many characters, and counts the
+ * others. */
+constexpr unsigned KEY_NAMES_MAX = 5;
+constexpr size_t KEY_NAME_SHOWN_MAX = 300;
+constexpr size_t KEY_NAMES_TEXT_SIZE = 2048;
 
 /* Maximum number of keys that one request fetches when raftctl lists the keys of a past revision.
  * The number is large because the member scans all later changes for each request. */

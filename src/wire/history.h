@@ -95,6 +95,10 @@ enum undo_action {
     UNDO_ACTIONS
 };
 
+/* The entry of an undo always skips keys with a TTL or a lease. A plan can include them, unless the
+ * former record has a lease, and must then be carried out by a transaction. */
+enum undo_ttls { UNDO_SKIPS_TTLS, UNDO_INCLUDES_TTLS };
+
 struct undone_key {
     struct view key;
     /* The former and the current record. A record is all zeros if the key is absent, or if the

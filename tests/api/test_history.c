@@ -295,11 +295,11 @@ START_TEST(an_undo_counts_its_keys_and_names_those_that_it_skips)
     const struct response *a;
 
     begin_with_undo();
-    ck_assert_str_eq(ask("POST", "/undo?revision=42", 200)->body,
+    ck_assert_str_eq(ask("POST", "/undo?revision=42&skip-ttl", 200)->body,
                      "{\"revision\":200,\"restored\":2,\"deleted\":1,\"skipped\":1,\"skipped_keys\":[\"lock\"]}\n");
     ck_assert_int_eq(fake_history.undo.scope, UNDO_REVISION);
     ck_assert_uint_eq(fake_history.undo.revision, 42);
-    a = ask("POST", "/undo?all&to=2026-11-21T03:07:00+01:00&seen=99", 200);
+    a = ask("POST", "/undo?all&to=2026-11-21T03:07:00+01:00&seen=99&skip-ttl", 200);
     expect_text(a, "{\"revision\":200,\"to\":77,\"restored\":2,");
     ck_assert_str_eq(field(a, "Raftd-At"), "77");
     ck_assert_uint_eq(fake_history.undo.to.time_ms, MOMENT_MS);
@@ -312,12 +312,29 @@ END_TEST
 START_TEST(a_dry_run_names_all_keys_and_checks_the_space)
 {
     begin_with_undo();
-    ck_assert_str_eq(ask("POST", "/undo?prefix=p&to=42&dry-run", 200)->body,
+    ck_assert_str_eq(ask("POST", "/undo?prefix=p&to=42&dry-run&skip-ttl", 200)->body,
                      "{\"revision\":101,\"to\":42,\"restored\":2,\"deleted\":1,\"skipped\":1,"
                      "\"restored_keys\":[\"a\",\"b%20%22\"],\"deleted_keys\":[\"c\"],\"skipped_keys\":[\"lock\"]}\n");
     fake_history.is_full = true;
-    ask("POST", "/undo?revision=42&dry-run", 507);
-    ask("POST", "/undo?revision=42", 507);
+    ask("POST", "/undo?revision=42&dry-run&skip-ttl", 507);
+    ask("POST", "/undo?revision=42&skip-ttl", 507);
+    ck_assert_uint_eq(fake_history.undos, 0);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(an_undo_skips_no_key_without_consent)
+{
+    const struct response *a;
+
+    begin_with_undo();
+    expect_text(ask("POST", "/undo?revision=42", 409), "a TTL or a lease: \"lock\"; add skip-ttl");
+    expect_text(ask("POST", "/undo?revision=42&include-ttl", 409), "a lease cannot be restored");
+    ck_assert_int_eq(fake_history.undo.ttls, UNDO_INCLUDES_TTLS);
+    a = send_request(w, "POST", "/undo?prefix=p&to=42&dry-run", JSON, NULL);
+    ck_assert_int_eq(a->status, 409);
+    expect_text(a, "{\"error\":\"has_ttl\",");
+    expect_text(a, "\"skipped\":1,\"skipped_keys\":[\"lock\"]");
     ck_assert_uint_eq(fake_history.undos, 0);
     end_world(w);
 }
@@ -370,10 +387,10 @@ START_TEST(an_outdated_plan_is_made_again_but_not_for_ever)
 {
     begin_with_undo();
     fake_history.outdated_plans = 1;
-    expect_text(ask("POST", "/undo?revision=42", 200), "\"skipped_keys\":[\"lock\"]}");
+    expect_text(ask("POST", "/undo?revision=42&skip-ttl", 200), "\"skipped_keys\":[\"lock\"]}");
     ck_assert_uint_eq(fake_history.plans, 2);
     fake_history.outdated_plans = 1000;
-    expect_text(ask("POST", "/undo?revision=42", 429), "nothing was changed");
+    expect_text(ask("POST", "/undo?revision=42&skip-ttl", 429), "nothing was changed");
     ck_assert_uint_eq(fake_history.undos, 1);
     end_world(w);
 }
@@ -421,6 +438,7 @@ TEST_MAIN("history", a_response_for_a_revision_names_it, a_time_survives_the_way
           previous_adds_the_old_record_and_keys_leaves_values_out, a_summary_has_a_line_for_each_revision,
           next_comes_only_if_more_changes_follow, changes_that_end_early_do_not_pass_for_all,
           the_history_refuses_what_it_does_not_understand, an_undo_counts_its_keys_and_names_those_that_it_skips,
-          a_dry_run_names_all_keys_and_checks_the_space, an_undo_with_nothing_to_do_makes_no_entry,
-          changed_keys_are_counted_and_the_first_are_named, an_outdated_plan_is_made_again_but_not_for_ever,
-          an_undo_that_is_not_clear_is_refused, a_follower_redirects_an_undo)
+          an_undo_skips_no_key_without_consent, a_dry_run_names_all_keys_and_checks_the_space,
+          an_undo_with_nothing_to_do_makes_no_entry, changed_keys_are_counted_and_the_first_are_named,
+          an_outdated_plan_is_made_again_but_not_for_ever, an_undo_that_is_not_clear_is_refused,
+          a_follower_redirects_an_undo)

@@ -122,7 +122,7 @@ class Editor(Historian):
 
     def undo(self, undone=None, prefix=None, to=None):
         """True: it is done."""
-        path = f"/undo?revision={undone}" if undone else f"/undo?prefix={prefix}&to={to}"
+        path = f"/undo?skip-ttl&revision={undone}" if undone else f"/undo?skip-ttl&prefix={prefix}&to={to}"
         answer = self.write("POST", path, JSON, b"", self.deadline())
         if not self.expect(path[:80], answer, 200, 410, *([409] if undone else [])):
             return False

@@ -170,7 +170,7 @@ static bool plan_undo(struct machine *leader, struct undo *u, struct bytes *runs
 
     CHECK(kv_read_txn_open(&leader->kv, &t) == 0);
     if (kv_read_txn_metadata(t)->format >= FORMAT_USERS) {
-        err = kv_history_plan_undo(t, NULL, u, NULL, NULL, runs, &plan);
+        err = kv_history_plan_undo(t, NULL, u, UNDO_SKIPS_TTLS, NULL, NULL, runs, &plan);
         u->planned = kv_read_txn_metadata(t)->store_revision;
         u->runs = bytes_view(runs);
     }

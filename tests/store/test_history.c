@@ -939,7 +939,7 @@ START_TEST(an_undo_beyond_its_bound_changes_nothing)
     struct kv_read_txn *t = read_txn();
     struct undo_plan plan;
 
-    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, NULL, NULL, NULL, &plan), 0);
+    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, UNDO_SKIPS_TTLS, NULL, NULL, NULL, &plan), 0);
     kv_read_txn_close(t);
     ck_assert_uint_eq(plan.keys[UNDO_RESTORE], 2);
     u.bytes_max = plan.bytes - 1;

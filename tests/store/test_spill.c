@@ -256,7 +256,7 @@ static struct undo_plan plan_of(struct undo u)
     struct undo_plan plan;
 
     ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
-    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, NULL, NULL, NULL, &plan), 0);
+    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, UNDO_SKIPS_TTLS, NULL, NULL, NULL, &plan), 0);
     kv_read_txn_close(t);
     return plan;
 }

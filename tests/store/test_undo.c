@@ -74,7 +74,7 @@ static struct undo_plan plan(struct undo *u)
     struct undo_plan effect;
 
     bytes_reset(&runs);
-    ck_assert_int_eq(kv_history_plan_undo(t, NULL, u, NULL, NULL, &runs, &effect), 0);
+    ck_assert_int_eq(kv_history_plan_undo(t, NULL, u, UNDO_SKIPS_TTLS, NULL, NULL, &runs, &effect), 0);
     u->planned = kv_read_txn_store_revision(t);
     u->runs = bytes_view(&runs);
     u->bytes_max = UINT64_MAX;

@@ -13,6 +13,7 @@
 #include "api/handlers.h"
 #include "api/history/filter_query.h"
 #include "api/history/past.h"
+#include "api/history/undo_txn.h"
 #include "api/limits.h"
 #include "api_common/json_text.h"
 #include "server/service/service_history.h"
@@ -31,9 +32,11 @@ struct undo_request {
     struct filter_query choice;
     struct service_undo undo;
     uint64_t diff_keys_max; /* 0: no values are asked for */
+    bool may_skip;          /* keys with a TTL or a lease */
 
     /* Of the present plan. */
     struct service_undo_plan plan;
+    struct undo_txn txn; /* with UNDO_INCLUDES_TTLS */
     struct named_keys named[UNDO_ACTIONS];
     struct bytes diff; /* the items of a JSON array */
     uint64_t diff_keys;
@@ -100,13 +103,17 @@ static void note_key(void *request, enum undo_action action, const struct undone
     if (u->checks_each_key && !u->has_unreadable_key)
         u->has_unreadable_key = !users_may_key(u->x->api->users, &u->x->user, PERMISSION_READ, k->key);
     name_key(&u->named[action], k->key);
-    if (action == UNDO_RESTORE || action == UNDO_DELETE)
-        note_values(u, k);
+    if (action != UNDO_RESTORE && action != UNDO_DELETE)
+        return;
+    note_values(u, k);
+    if (u->undo.ttls == UNDO_INCLUDES_TTLS)
+        undo_txn_add(&u->txn, k);
 }
 
 static void forget_plan(struct undo_request *u)
 {
     service_undo_plan_clear(&u->plan);
+    undo_txn_clear(&u->txn);
     bytes_clear(&u->diff);
     bytes_init(&u->diff, BYTES_NO_LIMIT);
     u->diff_keys = 0;
@@ -116,7 +123,39 @@ static void forget_plan(struct undo_request *u)
     }
 }
 
-/* Names the first keys in the text, too, as that is all that curl shows by default. */
+/* A refusal names the first keys in its text, too, as that is all that curl shows by default. */
+static void append_first_keys(struct bytes *text, const struct named_keys *named)
+{
+    bytes_append(text, named->items.data, named->size_in_text);
+    bytes_append_text(text, named->count > UNDO_IN_TEXT_MAX ? " and more; " : "; ");
+}
+
+static void send_conflict(struct undo_request *u, const char *code, struct bytes *text, const struct bytes *fields)
+{
+    bytes_append_char(text, '\0');
+    response_send_error_as(u->x->request, &(struct error_response){.status = 409,
+                                                                   .code = code,
+                                                                   .text = (const char *)text->data,
+                                                                   .fields = bytes_view(fields),
+                                                                   .stamp = &u->x->scratch->result.stamp});
+}
+
+static void refuse_skipped(struct undo_request *u)
+{
+    const struct named_keys *named = &u->named[UNDO_SKIP];
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&text, "raftd: nothing was undone, as it would skip keys with a TTL or a lease: ");
+    append_first_keys(&text, named);
+    if (u->undo.ttls == UNDO_INCLUDES_TTLS)
+        bytes_append_text(&text, "a lease cannot be restored, so add skip-ttl to undo the other keys");
+    else
+        bytes_append_text(&text, "add skip-ttl to undo the other keys, or include-ttl to undo these too");
+    json_text_number(&fields, "skipped", u->plan.effect.keys[UNDO_SKIP]);
+    json_text_array(&fields, "skipped_keys", bytes_view(&named->items));
+    send_conflict(u, "has_ttl", &text, &fields);
+}
+
 static void refuse_changed(struct undo_request *u)
 {
     const struct named_keys *named = &u->named[UNDO_CHANGED];
@@ -129,8 +168,7 @@ static void refuse_changed(struct undo_request *u)
 
     bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
                  changed == 1 ? "key has" : "keys have", since);
-    bytes_append(&text, named->items.data, named->size_in_text);
-    bytes_append_text(&text, changed > UNDO_IN_TEXT_MAX ? " and more; " : "; ");
+    append_first_keys(&text, named);
     if (u->undo.scope == UNDO_PREFIX)
         bytes_append_text(&text, "check a new dry run, or omit seen");
     else if (reaches_before)
@@ -140,16 +178,11 @@ static void refuse_changed(struct undo_request *u)
                      "the history begins at that revision, and GET /history/?revision=%" PRIu64
                      "&previous returns the previous values",
                      since);
-    bytes_append_char(&text, '\0');
     json_text_number(&fields, "changed", changed);
     json_text_array(&fields, "changed_keys", bytes_view(&named->items));
     if (reaches_before)
         json_text_number(&fields, "to", since - 1);
-    response_send_error_as(u->x->request, &(struct error_response){.status = 409,
-                                                                   .code = "changed",
-                                                                   .text = (const char *)text.data,
-                                                                   .fields = bytes_view(&fields),
-                                                                   .stamp = &u->x->scratch->result.stamp});
+    send_conflict(u, "changed", &text, &fields);
 }
 
 /* False: the request is answered. A user without permission for one of the keys learns nothing
@@ -176,6 +209,12 @@ static bool make_plan(struct undo_request *u)
         refuse_changed(u);
         return false;
     }
+    if (u->plan.effect.keys[UNDO_SKIP] > 0 && !u->may_skip) {
+        refuse_skipped(u);
+        return false;
+    }
+    if (u->undo.ttls == UNDO_INCLUDES_TTLS && !undo_txn_check_size(&u->txn, x))
+        return false;
     if (!service_undo_is_within_quotas(x->api->node, &u->plan, &x->scratch->result)) {
         refuse_result(x, OPERATION_WRITE);
         return false;
@@ -233,14 +272,16 @@ static bool follow_plan(struct undo_request *u)
         u->may_fill = room == UNDO_MAY_FILL;
         if (room == UNDO_LACKS_SPACE)
             result->code = SERVICE_NO_SPACE;
+    } else if (changes_keys && u->undo.ttls == UNDO_INCLUDES_TTLS) {
+        undo_txn_write(&u->txn, u->x);
     } else if (changes_keys) {
         service_undo(u->x->api->node, &u->plan, &origin, result);
-        if (result->code == SERVICE_CONDITION_FAILED)
-            return false;
         effect.keys[UNDO_RESTORE] = result->applied.restored;
         effect.keys[UNDO_DELETE] = result->applied.deleted;
         effect.keys[UNDO_SKIP] = result->applied.skipped;
     }
+    if (result->code == SERVICE_CONDITION_FAILED)
+        return false;
     if (result_is_ok(u->x, OPERATION_WRITE))
         respond_to_undo(u, &effect);
     return true;
@@ -316,6 +357,16 @@ static bool take_diff(struct exchange *x, struct undo_request *u)
     return exchange_limit(x, &u->diff_keys_max);
 }
 
+static bool take_ttls(struct exchange *x, struct undo_request *u)
+{
+    bool includes = false;
+
+    if (!exchange_flag(x, "include-ttl", &includes))
+        return false;
+    u->undo.ttls = includes ? UNDO_INCLUDES_TTLS : UNDO_SKIPS_TTLS;
+    return exchange_flag(x, "skip-ttl", &u->may_skip);
+}
+
 static bool take_request(struct exchange *x, struct undo_request *u)
 {
     if (body_is_announced(x)) { /* "curl -d dry-run" must not undo */
@@ -327,7 +378,7 @@ static bool take_request(struct exchange *x, struct undo_request *u)
                               "If-Match and If-None-Match are for one key: an undo of a prefix takes seen=N");
         return false;
     }
-    if (!exchange_flag(x, "dry-run", &u->undo.is_dry_run) || !take_diff(x, u))
+    if (!exchange_flag(x, "dry-run", &u->undo.is_dry_run) || !take_diff(x, u) || !take_ttls(x, u))
         return false;
     if (query_has(x->head->query, "revision"))
         return take_revision(x, &u->undo);

@@ -323,11 +323,19 @@ static void check_options(const struct subcommand *table, const struct subcomman
     }
 }
 
-/* Scripts may rely on it that the last value of an option counts. */
 static void check_prefix_count(const struct subcommand *s, const struct arguments *args)
 {
     if (args->prefix_count > 1 && (s->traits & REPEATS_PREFIX) == 0)
-        warnx("%s takes one -prefix, so only the last is used", s->name);
+        errx(EXIT_USAGE, "%s takes only one -prefix: run it once for each prefix", s->name);
+}
+
+/* An undo cannot include every such key, and then skips the others. */
+static void check_ttl_options(const struct subcommand *s, const struct user_input *typed)
+{
+    if (strcmp(s->name, "undo") == 0)
+        return;
+    if (option_is_given(typed, OPTION_INCLUDE_TTL) && option_is_given(typed, OPTION_SKIP_TTL))
+        errx(EXIT_USAGE, "%s takes -include-ttl or -skip-ttl, not both", s->name);
 }
 
 static void check_prefix_position(const struct subcommand *s, const struct user_input *typed)
@@ -500,6 +508,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     arguments_collect_prefixes(args, &typed);
     check_prefix_count(form, args);
     check_prefix_position(form, &typed);
+    check_ttl_options(form, &typed);
 
     options_add_defaults(&typed);
     arguments_store(args, form, &typed, STAGE_BEFORE_CLIENT);

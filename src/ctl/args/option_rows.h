@@ -45,8 +45,9 @@ OPTION(OPTION_FORMAT, KIND_WORD, format, "format", "FORMAT", .text = "env, json,
        .choices = "env json yaml properties consul etcd")
 OPTION(OPTION_DOCUMENT, KIND_NUMBER, document, "document", "N", .text = "the document to import; the first is 1")
 OPTION(OPTION_GITIGNORE, KIND_FLAG, gitignore, "gitignore", .text = "skip the files that git ignores")
-OPTION(OPTION_EXCLUDE, KIND_LIST, excludes, "exclude", "GLOB",
-       .text = "skip matching files and directories; repeatable", .keeps_abbreviations = true)
+OPTION(OPTION_NO_GITIGNORE, KIND_FLAG, no_gitignore, "no-gitignore", .text = "include the files that git ignores")
+OPTION(OPTION_EXCLUDE, KIND_LIST, excludes, "exclude", "GLOB", .text = "skip matching files or keys; repeatable",
+       .keeps_abbreviations = true)
 OPTION(OPTION_INCLUDE_TTL, KIND_FLAG, include_ttl, "include-ttl", .text = "include keys that have a TTL or a lease")
 OPTION(OPTION_SKIP_TTL, KIND_FLAG, skip_ttl, "skip-ttl", .text = "leave out keys that have a TTL or a lease")
 OPTION(OPTION_ALLOW, KIND_LIST, allowed_names, "allow", "NAME",
@@ -95,7 +96,8 @@ OPTION(OPTION_ROUND_TRIPS, KIND_FLAG, round_trips, "round-trips",
 OPTION(OPTION_OUT, KIND_TEXT, out, "out", "FILE", .text = "write the token to this new file")
 OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which other tools can read")
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
-OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload")
+OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload",
+       .keeps_abbreviations = true)
 OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster",
        .keeps_abbreviations = true)
 OPTION(OPTION_CLUSTER, KIND_NUMBER, cluster, "cluster", "ID", .text = "use only this cluster's files of the archive")

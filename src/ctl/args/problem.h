@@ -6,6 +6,7 @@ enum problem {
     PROBLEM_PREFIX,     /* a prefix or key is probably not the one that is meant */
     PROBLEM_SYNTAX,     /* a value does not have the format that its key announces */
     PROBLEM_EMPTY,      /* the source is empty */
+    PROBLEM_LOCAL,      /* a file such as .env is probably meant for this machine alone */
     PROBLEM_PRUNE,      /* -prune would delete keys that the source probably ought to have */
     PROBLEM_UNUSABLE,   /* a key cannot be a file or a variable, and is left out */
     PROBLEM_INCOMPLETE, /* the result lacks part of the source */

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
@@ -128,8 +129,10 @@ int run_restore(struct ctl *ctl)
     const struct content present = ask_for_present(&ctl->client);
     print_plan(&ctl->args, backup, present);
     output_flush();
-    if (backup.keys == 0)
-        warnx("the backup is empty: it has no keys. If a reinstalled cluster made it, choose an older backup");
+    if (backup.keys == 0 && present.keys > 0)
+        consent_object_unless_forced(
+            &ctl->args, PROBLEM_EMPTY,
+            "the backup is empty: it has no keys. If a reinstalled cluster made it, choose an older backup");
     if (present.keys == 0 && present.cluster != backup.cluster)
         explain_users(&file, ctl->args.operands[0]);
     check_auth(&ctl->args, &file, present);
@@ -147,7 +150,12 @@ int run_restore(struct ctl *ctl)
 
 static bool next_key(void *file, struct record *out)
 {
-    return backup_file_next(file, out);
+    if (!backup_file_next(file, out))
+        return false;
+    /* The lease is not restored, so its TTL becomes the key's own. */
+    if (out->lease != 0)
+        out->ttl_ms = MAX(backup_file_lease_ttl_ms(file, out->lease), 1);
+    return true;
 }
 
 /* A user may have permission for the keys, but not for /status: the cluster is then 0. */
@@ -203,6 +211,7 @@ int run_restore_part(struct ctl *ctl)
                                                 .next = next_key,
                                                 .context = &file,
                                                 .conditions = choose_conditions(&ctl->args),
+                                                .is_backup = true,
                                                 .only_missing = ctl->args.missing,
                                                 .prunes = !ctl->args.missing});
     backup_file_close(&file);

@@ -37,6 +37,13 @@ bool field_has_text(const json_t *object, const char *name)
     return json_string_length(json_object_get(object, name)) > 0;
 }
 
+const char *field_text_at(const json_t *array, size_t i)
+{
+    const char *text = json_string_value(json_array_get(array, i));
+
+    return text != NULL ? text : "?";
+}
+
 const char *field_text(const json_t *object, const char *name)
 {
     if (!field_has_text(object, name))

@@ -15,6 +15,7 @@ json_t *fields_parse_lines(const struct bytes *text);
 bool field_exists(const json_t *object, const char *name);
 bool field_has_text(const json_t *object, const char *name);    /* is it a non-empty string? */
 const char *field_text(const json_t *object, const char *name); /* the non-empty string, or "-" */
+const char *field_text_at(const json_t *array, size_t i);       /* the string, or "?" */
 struct view field_view(const json_t *object, const char *name); /* the string, or an empty view */
 long field_number(const json_t *object, const char *name);      /* the number, or 0 if missing */
 bool field_is_true(const json_t *object, const char *name);

@@ -1,6 +1,5 @@
 /* The subcommand apply: the files of a directory are the wanted keys. */
 #include <err.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,13 +11,17 @@
 #include "ctl/files/directory.h"
 #include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/key_names.h"
 #include "ctl/key_sets/difference.h"
+#include "ctl/key_sets/exclusion.h"
+#include "ctl/key_sets/listing.h"
 #include "wire/key.h"
 
 struct files {
     const struct arguments *args;
     struct client *client;
-    struct gitignore *git; /* NULL without -gitignore */
+    struct gitignore *git;    /* NULL with -no-gitignore, and by default outside a work tree */
+    struct key_names ignored; /* the files and directories that git ignores */
     bool has_excluded;
     bool has_checked_spelling;
     struct operand prefix;
@@ -28,36 +31,6 @@ struct files {
 };
 
 /* ---- excluded names ---- */
-
-/* As in .gitignore, a slash at the end requires a directory, and any other anchors the pattern. */
-static bool glob_matches(const char *glob, struct view name, mode_t type)
-{
-    struct view rest = view_of_text(glob);
-
-    if (rest.data[rest.size - 1] == '/') {
-        if (!S_ISDIR(type))
-            return false;
-        rest.size--;
-    }
-    const bool is_anchored = memchr(rest.data, '/', rest.size) != NULL;
-    if (!text_skip(&rest, "./"))
-        (void)text_skip(&rest, "/");
-
-    char *pattern = directory_name_new(rest), *path = directory_name_new(name);
-    const bool matches = fnmatch(pattern, is_anchored ? path : basename(path), FNM_PATHNAME) == 0;
-    free(path);
-    free(pattern);
-    return matches;
-}
-
-/* NULL ends `globs`. */
-static bool any_glob_matches(const char *const *globs, struct view name, mode_t type)
-{
-    for (; *globs != NULL; globs++)
-        if (glob_matches(*globs, name, type))
-            return true;
-    return false;
-}
 
 static bool exists_in(const char *directory, struct view name)
 {
@@ -85,35 +58,44 @@ static void refuse_completed_path(const struct arguments *args, const char *glob
              rest.data + directory.size);
 }
 
-/* These would silently exclude less than the user expects. */
 static void check_globs(const struct arguments *args)
 {
-    for (const char *const *globs = args->excludes; *globs != NULL; globs++) {
+    exclusion_check(args->excludes);
+    for (const char *const *globs = args->excludes; *globs != NULL; globs++)
         refuse_completed_path(args, *globs);
-        if (**globs == '\0')
-            errx(EXIT_USAGE, "-exclude requires a non-empty GLOB");
-        if (strstr(*globs, "**") != NULL)
-            errx(EXIT_USAGE, "-exclude does not support **: a pattern without a slash matches at any depth");
-    }
 }
 
-/* NULL: it is not. The caller has checked the directories above it. */
-static const char *why_it_is_excluded(struct files *files, struct view name, mode_t type)
+static struct gitignore *open_git(const struct arguments *args)
 {
-    if (any_glob_matches(files->args->excludes, name, type))
-        return "it matches -exclude";
+    if (args->gitignore && args->no_gitignore)
+        errx(EXIT_USAGE, "apply takes -gitignore or -no-gitignore, not both");
+    if (args->no_gitignore)
+        return NULL;
+    if (!args->gitignore && !gitignore_finds_work_tree(args->operands[0]))
+        return NULL;
+    return gitignore_open(args->operands[0]);
+}
+
+/* The caller has checked the directories above it. */
+static bool git_ignores(struct files *files, struct view name, mode_t type)
+{
     /* git would take a missing directory for a file. Its result for a file within covers it. */
     if (files->git == NULL || (S_ISDIR(type) && !exists_in(files->args->operands[0], name)))
-        return NULL;
-    return gitignore_matches(files->git, name) ? "git ignores it" : NULL;
+        return false;
+    return gitignore_matches(files->git, name);
 }
 
+/* An ignored file is left out even without -gitignore, so that the preview cannot print it, and a
+ * confirmation does not publish it. */
 static bool excludes_entry(void *context, struct view name, mode_t type)
 {
     struct files *files = context;
 
-    if (why_it_is_excluded(files, name, type) == NULL)
-        return false;
+    if (!exclusion_matches(files->args->excludes, name, type)) {
+        if (!git_ignores(files, name, type))
+            return false;
+        key_names_add(&files->ignored, name);
+    }
     files->has_excluded = true;
     return true;
 }
@@ -134,21 +116,31 @@ static void refuse_kubernetes_volume(struct directory *directory)
     }
 }
 
-/* Also with -gitignore: git silently accepts a .gitignore that it cannot parse. */
-static void warn_of_local_file(struct directory *directory)
+static void object_to_ignored_files(const struct files *files)
 {
-    static const char *const local[] = {".env", ".env.local", "*~", ".*.sw[op]", "#*#", ".DS_Store", NULL};
+    if (files->ignored.count > 0 && !files->args->gitignore)
+        consent_object("git ignores files in %s: %s. Add -gitignore to skip them, or -no-gitignore to publish them",
+                       files->directory.path, files->ignored.text);
+}
 
-    for (size_t i = 0; i < directory->count; i++) {
-        const struct view name = view_of_text(directory->entries[i].name);
+/* There may be no work tree, and git silently accepts a .gitignore that it cannot parse. */
+static void object_to_local_files(struct files *files)
+{
+    static const char *const globs[] = {".env", ".env.local", "*~", ".*.sw[op]", "#*#", ".DS_Store", NULL};
+    struct key_names local = {};
 
-        if (any_glob_matches(local, name, S_IFREG)) {
-            warnx("%s is included, but looks like a local file: skip it with -exclude, or with -gitignore and a rule "
-                  "in .gitignore",
-                  directory_format_path(directory, name));
-            return;
-        }
+    for (size_t i = 0; i < files->directory.count; i++) {
+        const char *name = files->directory.entries[i].name;
+
+        if (!exclusion_matches(globs, view_of_text(name), S_IFREG))
+            continue;
+        if (files->git == NULL || !gitignore_is_tracked(files->git, name))
+            key_names_add(&local, view_of_text(name));
     }
+    if (local.count > 0 && !files->args->no_gitignore)
+        consent_object_unless_forced(files->args, PROBLEM_LOCAL,
+                                     "this publishes files in %s that look local: %s. Skip them with -exclude",
+                                     files->directory.path, local.text);
 }
 
 static bool has_only_placeholders(const struct directory *directory)
@@ -157,9 +149,9 @@ static bool has_only_placeholders(const struct directory *directory)
                                                ".DS_Store", NULL};
 
     for (size_t i = 0; i < directory->count; i++)
-        if (!any_glob_matches(placeholders, view_of_text(directory->entries[i].name), S_IFREG))
+        if (!exclusion_matches(placeholders, view_of_text(directory->entries[i].name), S_IFREG))
             return false;
-    return true;
+    return directory->count > 0;
 }
 
 /* A link is not skipped, since -prune would then delete its key. */
@@ -223,11 +215,10 @@ static void check_spelling(struct files *files, struct view name)
     files->has_checked_spelling = true;
     if (!directory_lists_lower_case(&files->directory))
         return;
-    warnx("warning: this file system lists %s in lower case, so the file does not match its key",
-          directory_format_path(&files->directory, name));
-    if (files->args->prune && !files->args->check && !consent_is_forced(files->args, PROBLEM_PRUNE))
-        errx(EXIT_REFUSED, "nothing was changed: -prune would rename keys to lower case. Use a file system that "
-                           "preserves case, or add -force");
+    consent_object_unless_forced(files->args, PROBLEM_PRUNE,
+                                 "this file system lists %s in lower case, so the file does not match its key, and "
+                                 "this would rename keys to lower case. Use a file system that preserves case",
+                                 directory_format_path(&files->directory, name));
 }
 
 static const char *why_it_collides(struct files *files, struct view name)
@@ -243,19 +234,29 @@ static const char *why_it_collides(struct files *files, struct view name)
     return NULL;
 }
 
-/* Export or an exclusion leaves such a key out, so the lack of its file means nothing. */
-static const char *why_it_has_no_file(void *context, struct view key)
+static bool git_ignores_path(struct files *files, struct view name)
+{
+    for (size_t size = 1; size < name.size; size++)
+        if (name.data[size] == '/' && git_ignores(files, view_of(name.data, size), S_IFDIR))
+            return true;
+    return git_ignores(files, name, S_IFREG);
+}
+
+/* Export or git leaves such a key out, so the lack of its file means nothing. */
+static struct absence explain_absence(void *context, const struct record *present)
 {
     struct files *files = context;
-    const struct view name = view_of(key.data + files->prefix.decoded_size, key.size - files->prefix.decoded_size);
-    const char *reason = directory_name_error(name);
+    const size_t size = files->prefix.decoded_size;
+    const struct view name = view_of(present->key.data + size, present->key.size - size);
+    const char *error = directory_name_error(name);
 
-    for (size_t size = 1; size < name.size && reason == NULL; size++)
-        if (name.data[size] == '/')
-            reason = why_it_is_excluded(files, view_of(name.data, size), S_IFDIR);
-    if (reason == NULL)
-        reason = why_it_is_excluded(files, name, S_IFREG);
-    return reason != NULL ? reason : why_it_collides(files, name);
+    if (error != NULL)
+        return (struct absence){.reason = error, .is_intended = listing_is_directory_marker(present)};
+    /* Without -gitignore, only a file that exists has been left out. */
+    const bool may_be_ignored = files->args->gitignore || exists_in(files->args->operands[0], name);
+    if (may_be_ignored && git_ignores_path(files, name))
+        return (struct absence){.reason = "git ignores it", .is_intended = true};
+    return (struct absence){.reason = why_it_collides(files, name)};
 }
 
 int run_apply(struct ctl *ctl)
@@ -268,24 +269,24 @@ int run_apply(struct ctl *ctl)
                           .value.limit = BYTES_NO_LIMIT};
 
     check_globs(args);
-    if (args->gitignore)
-        files.git = gitignore_open(args->operands[0]);
+    files.git = open_git(args);
     directory_open(&files.directory, args->operands[0], (struct directory_filter){excludes_entry, &files});
     refuse_kubernetes_volume(&files.directory);
     check_entries(&files);
-    if (files.directory.count == 0 && !consent_is_forced(args, PROBLEM_EMPTY))
-        errx(EXIT_REFUSED, "nothing was changed: %s has no files%s%s", files.directory.path,
-             files.has_excluded ? " that are not excluded" : "",
-             args->prune ? ", so -prune would delete all keys of the prefix. Check the directory, or add -force" : "");
-    warn_of_local_file(&files.directory);
+    object_to_ignored_files(&files);
+    if (files.directory.count == 0)
+        consent_object_unless_forced(args, PROBLEM_EMPTY, "%s has no files%s%s. Check the directory",
+                                     files.directory.path, files.has_excluded ? " that are not excluded" : "",
+                                     args->prune ? ", so -prune would delete all keys of the prefix" : "");
+    object_to_local_files(&files);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &files.prefix,
                                                 .source = files.directory.path,
                                                 .question = "Apply",
                                                 .next = next_file,
                                                 .context = &files,
                                                 .prunes = args->prune,
-                                                .cannot_have = why_it_has_no_file,
-                                                .must_share_a_key = true,
+                                                .explain_absence = explain_absence,
+                                                .must_share_a_key = files.directory.count > 0,
                                                 .has_only_placeholders = has_only_placeholders(&files.directory)});
     if (files.git != NULL)
         gitignore_close(files.git);

@@ -3,12 +3,14 @@
 #include "ctl/files/gitignore.h"
 
 #include <err.h>
+#include <errno.h>
 #include <search.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -33,7 +35,8 @@ struct gitignore {
 static void fail(const struct gitignore *g)
 {
     errx(EXIT_LOCAL_ERROR,
-         "nothing was changed: git failed in %s. -gitignore needs git and a work tree; without them, use -exclude",
+         "nothing was changed: git failed in %s. Finding the files that it ignores needs git and a work tree; "
+         "without them, give -no-gitignore and use -exclude",
          g->directory);
 }
 
@@ -108,6 +111,30 @@ static void add_tracked(struct gitignore *g, char *name)
     }
 }
 
+static bool has_repository(const char *directory)
+{
+    return access(path_add(directory, "/.git/objects").text, F_OK) == 0 || errno == ENOTDIR; /* .git may be a file */
+}
+
+/* git cannot be asked, because it also fails if it is missing, or distrusts the owner. */
+bool gitignore_finds_work_tree(const char *directory)
+{
+    char *path = realpath(directory, NULL);
+    bool is_found = getenv("GIT_WORK_TREE") != NULL;
+    struct stat about;
+
+    if (path == NULL || stat(path, &about) != 0 || !S_ISDIR(about.st_mode)) { /* the caller reports that */
+        free(path);
+        return false;
+    }
+    for (char *end = strchr(path, '\0'); end != NULL && !is_found; end = strrchr(path, '/')) {
+        *end = '\0';
+        is_found = has_repository(path);
+    }
+    free(path);
+    return is_found;
+}
+
 struct gitignore *gitignore_open(const char *directory)
 {
     struct gitignore *g = xcalloc(1, sizeof *g);
@@ -122,6 +149,11 @@ struct gitignore *gitignore_open(const char *directory)
     return g;
 }
 
+bool gitignore_is_tracked(const struct gitignore *g, const char *name)
+{
+    return tfind(name, &g->tracked, compare_names) != NULL;
+}
+
 bool gitignore_matches(struct gitignore *g, struct view name)
 {
     static const char start[] = "./"; /* git would interpret a leading colon */
@@ -131,7 +163,7 @@ bool gitignore_matches(struct gitignore *g, struct view name)
     bytes_append_text(&g->query, start);
     bytes_append(&g->query, name.data, name.size);
     bytes_append_char(&g->query, '\0');
-    if (tfind(g->query.data + strlen(start), &g->tracked, compare_names) != NULL)
+    if (gitignore_is_tracked(g, (const char *)g->query.data + strlen(start)))
         return false;
     if (send(fileno(g->socket), g->query.data, g->query.size, MSG_NOSIGNAL) != (ssize_t)g->query.size)
         fail(g);

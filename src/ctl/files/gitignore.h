@@ -8,7 +8,10 @@
 
 struct gitignore;
 
+/* Returns whether the directory, or one above it, is the top of a work tree. */
+bool gitignore_finds_work_tree(const char *directory);
 struct gitignore *gitignore_open(const char *directory);
+bool gitignore_is_tracked(const struct gitignore *g, const char *name);
 /* Returns whether git ignores `name`, which is relative to the directory. The name need not exist,
  * but must not lead through a symbolic link. A tracked file is never ignored, nor is a directory
  * that contains one. */

@@ -14,17 +14,23 @@
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/key_names.h"
 #include "ctl/io/output.h"
 #include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
+#include "ctl/key_sets/preview.h"
+#include "ctl/key_sets/siblings.h"
 #include "ctl/key_sets/undo_offer.h"
 #include "ctl/limits.h"
+#include "wire/key.h"
 
 struct undoing {
     const struct arguments *args;
     uint64_t revision; /* 0: it takes the prefixes back to `to` */
     struct when to;
-    long seen; /* it fails if one of their keys has changed after this revision; 0: it does not */
+    long seen;       /* it fails if one of their keys has changed after this revision; 0: it does not */
+    bool skips_ttl;  /* a leader of 0.9.0 rejects the parameter, so it is sent only once it is needed */
+    bool overwrites; /* it may change keys that were written after the dry run */
 };
 
 /* A count in a response of /undo, and the list with the first of those keys. */
@@ -110,7 +116,7 @@ static void print_diffs(const struct arguments *args, const json_t *plan)
 
 static void print_plan(struct client *client, const struct undoing *u, const json_t *plan)
 {
-    if (u->args->diff)
+    if (preview_shows_values(u->args))
         print_diffs(u->args, plan);
     if (u->revision != 0) {
         print_revision(client, u);
@@ -158,7 +164,8 @@ static void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
              "nothing was changed, because keys have changed since revision %" PRIu64
              ". %s history KEY shows how; %s undo -prefix PREFIX -to %" PRIu64 " also undoes the later changes",
              u->revision, ctl->args.invocation, ctl->args.invocation, u->revision - 1);
-    errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
+    errx(EXIT_UNMET,
+         "nothing was changed, because keys have changed since the dry run: try again, or add -force=changed");
 }
 
 /* `revision` 0: at present. */
@@ -174,22 +181,71 @@ static bool lacks_keys(struct client *client, const struct operand *prefix, long
     return outcome == OUTCOME_DONE && client->body.size == 0;
 }
 
-/* A misspelt prefix, too, is as it was. Only the first is named: a list of all kinds of Kubernetes
- * has hundreds without keys. */
-static void warn_of_empty_prefix(struct ctl *ctl, const json_t *plan)
+/* A misspelt prefix, too, is as it was. */
+static void check_empty_prefixes(struct ctl *ctl, const json_t *plan)
 {
-    bool is_empty = false;
+    struct key_names empty = {};
 
-    for (int i = 0; i < ctl->args.prefix_count && !is_empty; i++) {
+    for (int i = 0; i < ctl->args.prefix_count; i++) {
         struct operand prefix = operand_parse(ctl->args.prefixes[i]);
 
-        is_empty = lacks_keys(&ctl->client, &prefix, field_number(plan, "to")) && lacks_keys(&ctl->client, &prefix, 0);
-        if (is_empty)
-            warnx("no key begins with %s, either now or at that revision: check the prefix, or choose an earlier "
-                  "revision",
-                  prefix.encoded);
+        if (lacks_keys(&ctl->client, &prefix, field_number(plan, "to")) && lacks_keys(&ctl->client, &prefix, 0))
+            key_names_add(&empty, view_of(prefix.decoded, prefix.decoded_size));
         operand_clear(&prefix);
     }
+    if (empty.count > 0)
+        consent_object_unless_forced(&ctl->args, PROBLEM_EMPTY,
+                                     "no key begins with %s, either now or at that revision: check the prefix, choose "
+                                     "an earlier revision",
+                                     empty.text);
+}
+
+/* Returns whether the plan names all keys of the group. */
+static bool note_group(struct siblings *siblings, const json_t *plan, const struct group *group)
+{
+    const json_t *keys = json_object_get(plan, group->list);
+    uint8_t decoded[COMMAND_KEY_MAX];
+
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        struct view key = view_of_text(field_text_at(keys, i));
+
+        (void)key_decode(key, decoded, &key);
+        siblings_note_changed(siblings, key);
+    }
+    return (long)json_array_size(keys) == field_number(plan, group->count);
+}
+
+/* If the plan does not name all its keys, any key of the prefix may be among them. */
+static void check_siblings(struct ctl *ctl, const json_t *plan, const struct operand *prefix)
+{
+    struct siblings siblings = {.prefix = prefix};
+
+    if (note_group(&siblings, plan, &restored) && note_group(&siblings, plan, &deleted)) {
+        siblings_note_listing(&siblings, &ctl->client, 0, siblings_note);
+    } else {
+        siblings = (struct siblings){.prefix = prefix};
+        siblings_note_listing(&siblings, &ctl->client, field_number(plan, "to"), siblings_note_changed);
+        siblings_note_listing(&siblings, &ctl->client, 0,
+                              siblings.changed.count > 0 ? siblings_note : siblings_note_changed);
+    }
+    siblings_object(&siblings, &ctl->args);
+}
+
+static void raise_objections(struct ctl *ctl, const json_t *plan)
+{
+    const struct arguments *args = &ctl->args;
+
+    if (field_number(plan, skipped.count) > 0 && !args->skip_ttl)
+        consent_object("this skips keys with a TTL or a lease, such as %s. Add -skip-ttl to accept that%s",
+                       field_text_at(json_object_get(plan, skipped.list), 0),
+                       args->include_ttl ? ": a lease cannot be restored" : ", or -include-ttl");
+    for (int i = 0; i < args->prefix_count; i++) {
+        struct operand prefix = operand_parse(args->prefixes[i]);
+
+        check_siblings(ctl, plan, &prefix);
+        operand_clear(&prefix);
+    }
+    check_empty_prefixes(ctl, plan);
 }
 
 [[noreturn]]
@@ -199,11 +255,12 @@ static void exit_without_work(struct ctl *ctl, const struct undoing *u, const js
         print_group(plan, &skipped);
         print_group(plan, &left);
     }
-    output_flush();
+    raise_objections(ctl, plan);
+    consent_exit_if_objected();
     if (field_number(plan, left.count) > 0)
         errx(EXIT_UNMET,
              "nothing was changed: -by does not undo other users' changes; to undo them too, use -prefix without -by");
-    if (field_number(plan, skipped.count) > 0)
+    if (field_number(plan, skipped.count) > 0 && u->revision != 0)
         errx(EXIT_UNMET, "nothing was changed: an undo skips all of these keys");
     if (u->args->by != NULL)
         errx(EXIT_UNMET,
@@ -216,7 +273,6 @@ static void exit_without_work(struct ctl *ctl, const struct undoing *u, const js
     if (!ctl->args.json)
         printf("Nothing to undo: the keys are as they were at revision %ld.\n", field_number(plan, "to"));
     output_flush();
-    warn_of_empty_prefix(ctl, plan);
     exit(EXIT_DONE);
 }
 
@@ -332,9 +388,11 @@ static void exit_below_compact_revision(struct ctl *ctl, const struct undoing *u
 
 /* ---- to the leader ---- */
 
-static struct request request_of(const struct undoing *u)
+enum pass { PASS_DRY_RUN, PASS_UNDO };
+
+static enum outcome send_undo(struct client *client, const struct undoing *u, enum pass pass)
 {
-    struct request r = {.http.method = "POST", .response_ms = UNDO_RESPONSE_MS};
+    struct request r = {.http.method = "POST", .response_ms = UNDO_RESPONSE_MS, .at_most_once = pass == PASS_UNDO};
 
     if (u->revision != 0)
         http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);
@@ -344,15 +402,28 @@ static struct request request_of(const struct undoing *u)
     operand_add_parameter(&r.http, "by", u->args->by);
     if (u->seen != 0)
         http_add_to_path(&r.http, "&seen=%ld", u->seen);
-    return r;
+    if (u->args->include_ttl)
+        http_add_to_path(&r.http, "&include-ttl");
+    if (u->skips_ttl)
+        http_add_to_path(&r.http, "&skip-ttl");
+    if (pass == PASS_DRY_RUN)
+        http_add_to_path(&r.http, "&dry-run%s", preview_shows_values(u->args) ? "&diff" : "");
+    const enum outcome outcome = client_request(client, &r);
+    http_request_clear(&r.http);
+    return outcome;
 }
 
 /* The caller owns the response. With -json it has been printed. */
-static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct request *r)
+static json_t *ask(struct ctl *ctl, struct undoing *u, enum pass pass)
 {
     struct client *client = &ctl->client;
-    const enum outcome outcome = client_request(client, r);
+    const bool may_skip = pass == PASS_DRY_RUN || u->args->skip_ttl; /* the preview shows them */
+    enum outcome outcome = send_undo(client, u, pass);
 
+    if (may_skip && strcmp(client->response.code, "has_ttl") == 0) {
+        u->skips_ttl = true;
+        outcome = send_undo(client, u, pass);
+    }
     if (client->response.status == HTTP_CONFLICT && strcmp(client->response.code, "changed") == 0)
         exit_after_conflict(ctl, u);
     if (client->response.status == HTTP_GONE)
@@ -365,7 +436,7 @@ static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct reques
 
     json_t *response = fields_parse(&client->body);
     if (!field_exists(response, restored.count))
-        errx(r->at_most_once ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the response is malformed: see raftctl history");
+        errx(pass == PASS_UNDO ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the response is malformed: see raftctl history");
     if (ctl->args.json)
         output_write(&client->body);
     return response;
@@ -378,33 +449,27 @@ static bool changes_keys(const json_t *response)
 
 /* Binds the undo of a prefix to what the dry run has shown. That of a revision needs nothing: it
  * fails anyway if one of its keys has changed. */
-static void bind_to_plan(const struct arguments *args, struct undoing *u, const json_t *plan)
+static void bind_to_plan(struct undoing *u, const json_t *plan)
 {
     if (u->revision != 0)
         return;
     snprintf(u->to.text, sizeof u->to.text, "%ld", field_number(plan, "to"));
-    if (!consent_is_forced(args, PROBLEM_CHANGED))
+    if (!u->overwrites)
         u->seen = field_number(plan, "revision");
 }
 
 static void show_dry_run(struct ctl *ctl, struct undoing *u)
 {
-    struct request dry_run = request_of(u);
-
     if (!ctl->args.json)
         when_print_understood(&u->to);
     output_flush();
-    http_add_to_path(&dry_run.http, "&dry-run%s", ctl->args.diff ? "&diff" : "");
-    json_auto_t *plan = ask(ctl, u, &dry_run);
-    http_request_clear(&dry_run.http);
+    json_auto_t *plan = ask(ctl, u, PASS_DRY_RUN);
     if (!changes_keys(plan))
         exit_without_work(ctl, u, plan);
     if (!ctl->args.json)
         print_plan(&ctl->client, u, plan);
-    output_flush();
-    if (ctl->args.prefix_count > 1)
-        warn_of_empty_prefix(ctl, plan);
-    bind_to_plan(&ctl->args, u, plan);
+    raise_objections(ctl, plan);
+    bind_to_plan(u, plan);
 }
 
 static int run_undo(struct ctl *ctl, struct undoing *u)
@@ -412,10 +477,7 @@ static int run_undo(struct ctl *ctl, struct undoing *u)
     show_dry_run(ctl, u);
     consent_confirm_or_exit(&ctl->args, "Undo");
 
-    struct request request = request_of(u);
-    request.at_most_once = true;
-    json_auto_t *result = ask(ctl, u, &request);
-    http_request_clear(&request.http);
+    json_auto_t *result = ask(ctl, u, PASS_UNDO);
     if (ctl->args.json)
         return EXIT_DONE;
     /* With -force another client may have done it meanwhile, and "revision" is then that one's. */
@@ -449,5 +511,6 @@ int run_undo_prefix(struct ctl *ctl)
 
         operand_clear(&last);
     }
-    return run_undo(ctl, &(struct undoing){.args = args, .to = args->to});
+    return run_undo(
+        ctl, &(struct undoing){.args = args, .to = args->to, .overwrites = consent_is_forced(args, PROBLEM_CHANGED)});
 }

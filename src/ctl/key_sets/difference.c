@@ -5,18 +5,23 @@
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "ctl/args/consent.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/key_names.h"
 #include "ctl/io/output.h"
+#include "ctl/key_sets/exclusion.h"
 #include "ctl/key_sets/large_txn.h"
 #include "ctl/key_sets/listing.h"
 #include "ctl/key_sets/preview.h"
+#include "ctl/key_sets/siblings.h"
+#include "ctl/key_sets/syntax.h"
+#include "ctl/limits.h"
 
 struct difference {
     const struct arguments *args;
+    struct client *client;
     const struct wanted_keys *wanted;
     struct preview preview;
     struct large_txn txn;
@@ -24,34 +29,136 @@ struct difference {
     uint64_t seen;           /* the greatest revision of a present key */
     uint64_t shared;         /* keys that both sides have */
     uint64_t pruned;         /* present keys that are deleted */
-    uint64_t not_copied;     /* originals that are skipped */
     uint64_t seen_original;  /* the greatest revision of an original */
     struct bytes original_key;
 
-    /* With the prefix "app": whether a key is below app/, and the first name such as app-dev/. */
-    bool has_directory;
-    struct bytes sibling; /* encoded */
+    /* The keys that need the user's consent. */
+    struct key_names timed;    /* are skipped for their TTL or lease */
+    struct key_names unusable; /* are not pruned, because the source cannot have them */
+    struct key_names invalid;  /* get a value that does not parse */
+    struct siblings siblings;
 };
 
 static const struct record absent = {};
 
+static bool is_excluded(const struct difference *d, struct view key)
+{
+    const size_t size = d->wanted->prefix->decoded_size;
+
+    return exclusion_covers(d->args->excludes, view_of(key.data + size, key.size - size));
+}
+
+/* ---- keys with a TTL or a lease ---- */
+
+/* A lease stands for a living client, which would not renew a copy. */
+static bool carries_ttl(const struct difference *d, const struct record *wanted, const struct record *present)
+{
+    if (d->wanted->originals == NULL || wanted->ttl_ms == 0)
+        return false;
+    return wanted->lease == 0 && present->lease == 0;
+}
+
+static bool skips_for_ttl(const struct difference *d, const struct record *wanted, const struct record *present)
+{
+    if (!record_expires(wanted) && !record_expires(present))
+        return false;
+    if (d->args->skip_ttl)
+        return true;
+    if (d->args->include_ttl || d->args->check)
+        return false;
+    return !carries_ttl(d, wanted, present);
+}
+
+static void skip_timed_key(struct difference *d, struct view key)
+{
+    preview_skip(&d->preview, key, PREVIEW_HAS_TIME);
+    key_names_add(&d->timed, key);
+}
+
+/* Files say nothing about TTLs, so a key keeps the time that it has left. */
+static bool keeps_ttls(const struct difference *d)
+{
+    return d->wanted->originals == NULL && !d->wanted->is_backup;
+}
+
+static uint64_t choose_ttl_ms(const struct difference *d, const struct record *wanted, const struct record *present)
+{
+    if (keeps_ttls(d) && record_expires(present))
+        return listing_time_left_ms(d->client, present->key);
+    if (d->wanted->originals != NULL && record_expires(wanted))
+        return listing_time_left_ms(d->client, bytes_view(&d->original_key));
+    return wanted->ttl_ms;
+}
+
+/* ---- one key ---- */
+
+static bool is_as_wanted(const struct difference *d, const struct record *wanted, const struct record *present)
+{
+    if (!record_exists(present) || !view_equal(wanted->value, present->value))
+        return false;
+    if (keeps_ttls(d))
+        return true;
+    /* Two keys rarely expire at the same moment, so a copy is written again. */
+    if (d->wanted->originals != NULL && record_expires(wanted) && !d->args->check)
+        return false;
+    return record_expires(wanted) == record_expires(present);
+}
+
+/* A backup has the values that the cluster had, whatever they were. */
+static void check_syntax(struct difference *d, const struct record *next)
+{
+    struct why fault;
+
+    if (d->wanted->is_backup || !syntax_find_fault(next, &fault))
+        return;
+    if (consent_is_forced(d->args, PROBLEM_SYNTAX))
+        return;
+    key_names_add(&d->invalid, next->key);
+    if (d->invalid.count <= PREVIEW_KEYS_MAX)
+        syntax_warn(next->key, &fault);
+}
+
+static void set_key(struct difference *d, const struct record *wanted, const struct record *present)
+{
+    const struct record next = {.key = wanted->key,
+                                .value = wanted->value,
+                                .revision = present->revision,
+                                .ttl_ms = choose_ttl_ms(d, wanted, present)};
+
+    preview_set(&d->preview, &next, present);
+    siblings_note_changed(&d->siblings, next.key);
+    if (d->args->check)
+        return;
+    check_syntax(d, &next);
+    large_txn_set(&d->txn, &next);
+}
+
+static void compare_values(struct difference *d, const struct record *wanted, const struct record *present)
+{
+    if (is_as_wanted(d, wanted, present)) {
+        preview_count(&d->preview, FATE_UNCHANGED);
+        large_txn_check(&d->txn, &(struct record){.key = present->key, .revision = present->revision});
+    } else {
+        set_key(d, wanted, present);
+    }
+}
+
+static void keep_existing_key(struct difference *d, const struct record *wanted, const struct record *present)
+{
+    if (view_equal(wanted->value, present->value))
+        preview_count(&d->preview, FATE_UNCHANGED);
+    else
+        preview_skip(&d->preview, wanted->key, "it exists with a different value");
+}
+
 static void compare_wanted_key(struct difference *d, const struct record *wanted, const struct record *present)
 {
-    const struct record next = {.key = wanted->key, .value = wanted->value, .revision = present->revision};
-
-    if (record_expires(wanted) || record_expires(present)) {
-        preview_skip(&d->preview, wanted->key, PREVIEW_HAS_TIME);
-    } else if (record_exists(present) && view_equal(wanted->value, present->value)) {
-        preview_count(&d->preview, FATE_UNCHANGED);
-        if (!d->wanted->only_missing)
-            large_txn_check(&d->txn, &next);
-    } else if (record_exists(present) && d->wanted->only_missing) {
-        preview_skip(&d->preview, wanted->key, "it exists with a different value");
-    } else {
-        preview_set(&d->preview, &next, present);
-        if (!d->args->check)
-            large_txn_set(&d->txn, &next);
-    }
+    if (d->wanted->only_missing && record_exists(present))
+        keep_existing_key(d, wanted, present);
+    else if (skips_for_ttl(d, wanted, present))
+        skip_timed_key(d, wanted->key);
+    else
+        compare_values(d, wanted, present);
 }
 
 /* The result is valid until the next call. */
@@ -71,62 +178,65 @@ static void compare_copy(struct difference *d, const struct record *copy, const 
     const struct record original = original_of(d, copy);
 
     d->preview.original = original.key;
-    if (record_expires(copy) || record_expires(present)) {
-        preview_skip(&d->preview, record_expires(copy) ? original.key : copy->key, PREVIEW_HAS_TIME);
-        d->not_copied++;
+    if (is_excluded(d, copy->key)) {
+        preview_skip(&d->preview, original.key, PREVIEW_IS_EXCLUDED);
+    } else if (skips_for_ttl(d, copy, present)) {
+        skip_timed_key(d, record_expires(copy) && present->lease == 0 ? original.key : copy->key);
     } else if (d->wanted->original_fate == ORIGINAL_DELETED) {
-        compare_wanted_key(d, copy, present);
+        compare_values(d, copy, present);
         preview_move(&d->preview, original.key);
         large_txn_delete(&d->txn, &original);
     } else {
-        compare_wanted_key(d, copy, present);
+        compare_values(d, copy, present);
         large_txn_check(&d->txn, &original);
     }
     d->preview.original = view_of_text("");
     d->seen_original = MAX(d->seen_original, original.revision);
 }
 
+static struct absence explain_absence(const struct difference *d, const struct record *present)
+{
+    if (is_excluded(d, present->key))
+        return (struct absence){.reason = PREVIEW_IS_EXCLUDED, .is_intended = true};
+    if (d->wanted->explain_absence == NULL)
+        return (struct absence){};
+    return d->wanted->explain_absence(d->wanted->context, present);
+}
+
+static void prune_key(struct difference *d, const struct record *present)
+{
+    const struct absence absence = explain_absence(d, present);
+
+    if (absence.reason != NULL) {
+        preview_skip(&d->preview, present->key, absence.reason);
+        if (!absence.is_intended)
+            key_names_add(&d->unusable, present->key);
+        return;
+    }
+    if (skips_for_ttl(d, &absent, present)) {
+        skip_timed_key(d, present->key);
+        return;
+    }
+    preview_delete(&d->preview, present);
+    siblings_note_changed(&d->siblings, present->key);
+    d->pruned++;
+    if (!d->args->check)
+        large_txn_delete(&d->txn, present);
+}
+
 static void compare_other_key(struct difference *d, const struct record *present)
 {
-    const struct wanted_keys *wanted = d->wanted;
-    const char *obstacle = wanted->cannot_have != NULL ? wanted->cannot_have(wanted->context, present->key) : NULL;
-
-    if (record_expires(present))
-        obstacle = PREVIEW_HAS_TIME;
-    if (!wanted->prunes) {
-        if (obstacle == NULL && !wanted->only_missing)
-            preview_count(&d->preview, FATE_KEPT);
-    } else if (obstacle != NULL) {
-        preview_skip(&d->preview, present->key, obstacle);
-    } else {
-        preview_delete(&d->preview, present);
-        d->pruned++;
-        if (!d->args->check)
-            large_txn_delete(&d->txn, present);
-    }
-}
-
-static void note_directory(struct difference *d, struct view key)
-{
-    const size_t size = d->wanted->prefix->decoded_size;
-
-    if (size == 0 || key.size <= size || key.data[size - 1] == '/')
+    if (d->wanted->prunes) {
+        prune_key(d, present);
         return;
-    const uint8_t *slash = memchr(key.data + size, '/', key.size - size);
-    if (slash == key.data + size)
-        d->has_directory = true;
-    else if (d->sibling.size == 0)
-        key_encode(&d->sibling, slash != NULL ? view_of(key.data, (size_t)(slash + 1 - key.data)) : key);
+    }
+    if (d->wanted->only_missing || record_expires(present))
+        return;
+    if (explain_absence(d, present).reason == NULL)
+        preview_count(&d->preview, FATE_KEPT);
 }
 
-static void warn_of_sibling(const struct difference *d)
-{
-    const char *prefix = d->wanted->prefix->encoded;
-
-    if (d->has_directory && d->sibling.size > 0)
-        warnx("the prefix %s also includes %.*s; to exclude such keys, use the prefix %s/", prefix,
-              (int)d->sibling.size, d->sibling.data, prefix);
-}
+/* ---- all keys ---- */
 
 /* Negative: the next key is only wanted; positive: only present. NULL: that side has ended. */
 static int compare_sides(const struct record *wanted, const struct record *present)
@@ -175,7 +285,7 @@ static void compare_all(struct difference *d, struct listing *listing)
     while (has_wanted || has_present) {
         const int order = compare_sides(has_wanted ? &wanted : NULL, has_present ? &present : NULL);
 
-        note_directory(d, order > 0 ? present.key : wanted.key);
+        siblings_note(&d->siblings, order > 0 ? present.key : wanted.key);
         if (order > 0)
             compare_other_key(d, &present);
         else if (d->wanted->originals != NULL)
@@ -194,38 +304,41 @@ static void compare_all(struct difference *d, struct listing *listing)
     }
 }
 
-static void refuse_unrelated_source(const struct difference *d)
+static void object_to_unrelated_source(const struct difference *d)
 {
-    const uint64_t deleted = d->pruned;
+    const struct wanted_keys *wanted = d->wanted;
 
-    if (d->wanted->has_only_placeholders && deleted > 0)
-        errx(EXIT_REFUSED,
-             "nothing was changed: %s has only placeholder files such as .gitkeep, so -prune would delete %s. Check "
-             "the directory, or add -force",
-             d->wanted->source, output_keys(deleted).text);
-    if (!d->wanted->must_share_a_key || d->shared > 0 || deleted == 0)
+    if (d->pruned == 0)
         return;
-    errx(EXIT_REFUSED,
-         "nothing was changed: %s contains none of the existing keys, so this would delete all of them (%s). Check the "
-         "path and the prefix, or add -force",
-         d->wanted->source, output_keys(deleted).text);
+    if (wanted->has_only_placeholders)
+        consent_object_unless_forced(
+            d->args, PROBLEM_PRUNE,
+            "%s has only placeholder files such as .gitkeep, so -prune would delete %s. Check the directory",
+            wanted->source, output_keys(d->pruned).text);
+    else if (wanted->must_share_a_key && d->shared == 0)
+        consent_object_unless_forced(d->args, PROBLEM_PRUNE,
+                                     "%s contains none of the existing keys, so this would delete all of them (%s). "
+                                     "Check the path and the prefix",
+                                     wanted->source, output_keys(d->pruned).text);
 }
 
-/* A command that can copy nothing must not succeed. */
-static void report_skipped_originals(const struct difference *d)
+static void raise_objections(const struct difference *d)
 {
-    const uint64_t *counts = d->preview.counts;
+    const struct arguments *args = d->args;
 
-    if (d->not_copied == 0)
-        return;
-    if (counts[FATE_CREATED] + counts[FATE_CHANGED] + counts[FATE_UNCHANGED] == 0)
-        errx(EXIT_REFUSED,
-             "nothing was changed: %s neither copies nor overwrites a key with a TTL or a lease, because "
-             "undo could not revert that. Use get and put -ttl",
-             d->args->name);
-    warnx("warning: %s of %s will not be %s, because the original or the destination has a TTL or a lease",
-          output_keys(d->not_copied).text, d->wanted->source,
-          d->wanted->original_fate == ORIGINAL_DELETED ? "moved" : "copied");
+    siblings_object(&d->siblings, args);
+    if (d->timed.count > 0 && !args->skip_ttl)
+        consent_object("this skips keys with a TTL or a lease: %s. Add -skip-ttl to accept that, or -include-ttl",
+                       d->timed.text);
+    if (d->unusable.count > 0)
+        consent_object_unless_forced(args, PROBLEM_UNUSABLE,
+                                     "-prune keeps keys that cannot be files: %s. Delete them with raftctl del",
+                                     d->unusable.text);
+    if (d->invalid.count > 0)
+        consent_object_unless_forced(args, PROBLEM_SYNTAX, "%s would get a value that does not parse: correct it",
+                                     output_keys(d->invalid.count).text);
+    if (!args->check)
+        object_to_unrelated_source(d);
 }
 
 /* A key that is written after a listing has a greater revision than all keys in it. A transaction
@@ -244,8 +357,11 @@ static void send_changes(const struct difference *d, struct ctl *ctl)
 
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
 {
-    struct difference d = {
-        .args = &ctl->args, .wanted = wanted, .original_key.limit = BYTES_NO_LIMIT, .sibling.limit = BYTES_NO_LIMIT};
+    struct difference d = {.args = &ctl->args,
+                           .client = &ctl->client,
+                           .wanted = wanted,
+                           .original_key.limit = BYTES_NO_LIMIT,
+                           .siblings.prefix = wanted->prefix};
     struct listing listing;
 
     if (wanted->is_one_key)
@@ -259,23 +375,20 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
     listing_close(&listing);
     preview_end(&d.preview);
     output_flush();
-    warn_of_sibling(&d);
-    bytes_clear(&d.sibling);
     bytes_clear(&d.original_key);
-    report_skipped_originals(&d);
+    raise_objections(&d);
     if (ctl->args.check && preview_changes(&d.preview) > 0)
         errx(EXIT_UNMET, "the cluster differs from %s in %s; -check changes nothing", wanted->source,
              output_keys(preview_changes(&d.preview)).text);
 
     const size_t parts = large_txn_finish(&d.txn);
     if (parts > 0) {
-        if (!ctl->args.forced.is_bare && !ctl->args.forced.is_named[PROBLEM_PRUNE])
-            refuse_unrelated_source(&d);
         if (parts > 1 && !ctl->args.json)
             printf("This takes %zu revisions, and clients will see the states between them.\n", parts);
         consent_confirm_or_exit(&ctl->args, "%s", wanted->question);
         send_changes(&d, ctl);
     }
+    consent_exit_if_objected();
     large_txn_close(&d.txn);
     preview_clear(&d.preview);
 }

@@ -2,8 +2,8 @@
  * another prefix. It compares the wanted keys with the current keys, shows the difference, asks for
  * confirmation, and sends the changes as one transaction.
  *
- * A key is skipped and reported if it has a TTL or a lease, either in the cluster or in the source.
- * raftctl undo skips such keys too. */
+ * A key that has a TTL or a lease, either in the cluster or in the source, needs -include-ttl or
+ * -skip-ttl. The exception is a key's own TTL, which cp and mv carry. */
 #ifndef CTL_KEY_SETS_DIFFERENCE_H
 #define CTL_KEY_SETS_DIFFERENCE_H
 
@@ -13,6 +13,13 @@
 #include "wire/record.h"
 
 enum original_fate { ORIGINAL_STAYS, ORIGINAL_DELETED };
+
+/* Why the source lacks a key of the cluster. */
+struct absence {
+    /* NULL if the source could have the key. Otherwise the key is never deleted. */
+    const char *reason;
+    bool is_intended; /* the user has left it out, so keeping the key needs no consent */
+};
 
 struct wanted_keys {
     const struct operand *prefix;
@@ -34,19 +41,18 @@ struct wanted_keys {
     enum txn_conditions conditions;
     bool only_missing; /* if true, only keys that are missing from the cluster are written */
     bool prunes;       /* if true, the prefix's keys that the source lacks are deleted */
-    /* Returns NULL if the source could contain this key. Otherwise returns the reason, for example
-     * that the key is not a valid file name, and the key is then never deleted. The callback itself
-     * may be NULL. */
-    const char *(*cannot_have)(void *context, struct view key);
-    /* If true, deleting keys requires -force when the source and the cluster have no key in common.
+    bool is_backup;    /* if true, the wanted keys have their TTLs, and any value is accepted */
+    /* May be NULL. It is not called for keys that match -exclude. */
+    struct absence (*explain_absence)(void *context, const struct record *present);
+    /* If true, deleting keys requires consent when the source and the cluster have no key in common.
      * The user has then probably named the wrong source. */
     bool must_share_a_key;
     /* True if the source has only placeholder files such as .gitkeep. Deleting any key then
-     * requires -force. */
+     * requires consent. */
     bool has_only_placeholders;
 };
 
-/* Compares the keys and writes the changes, honouring -diff, -json, -yes, -dry-run, -check, -force
+/* Compares the keys and writes the changes, honouring the options of the preview, -check, -exclude
  * and -in-parts. Exits unless the cluster then has the wanted keys. */
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted);
 

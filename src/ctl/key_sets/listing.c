@@ -51,11 +51,13 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
 }
 
 /* Returns false if there is no such key. */
-static bool ask_about_key(struct client *client, const char *route, const struct operand *key)
+static bool ask_about_key(struct client *client, const char *route, struct view key)
 {
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
     struct request r = {};
 
-    http_set_path(&r.http, "%s%s", route, key->encoded);
+    key_encode(&encoded, key);
+    http_set_path(&r.http, "%s%.*s", route, (int)encoded.size, encoded.data);
     const enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
     if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
@@ -65,7 +67,7 @@ static bool ask_about_key(struct client *client, const char *route, const struct
 
 /* Appends the key's line, if it exists. Giving a key a TTL changes its revision, so a condition on
  * the revision of the first response also covers the second. */
-static void read_key(struct client *client, const struct operand *key, struct bytes *line)
+static void read_key(struct client *client, struct view key, struct bytes *line)
 {
     if (!ask_about_key(client, "/ttl/", key))
         return;
@@ -73,10 +75,14 @@ static void read_key(struct client *client, const struct operand *key, struct by
     json_auto_t *expiry = fields_parse(&client->body);
     if (!ask_about_key(client, "/db/", key))
         return;
-    jsonl_append(line, &(struct record){.key = view_of(key->decoded, key->decoded_size),
-                                        .value = bytes_view(&client->body),
-                                        .revision = (uint64_t)field_number(expiry, "etag"),
-                                        .ttl_ms = (uint64_t)field_number(expiry, "ttl") * 1000});
+
+    const uint64_t ttl_ms = (uint64_t)field_number(expiry, "ttl") * 1000;
+    const bool has_lease = field_has_text(expiry, "lease");
+    jsonl_append_head(line, &(struct record){.key = key,
+                                             .revision = (uint64_t)field_number(expiry, "etag"),
+                                             .ttl_ms = has_lease ? 0 : ttl_ms});
+    jsonl_append_lease_ttl(line, has_lease ? ttl_ms : 0);
+    jsonl_append_value(line, &(struct jsonl_value){.value = bytes_view(&client->body)}, SIZE_MAX);
 }
 
 void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *key)
@@ -84,11 +90,20 @@ void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *
     bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
 
     *l = (struct listing){};
-    read_key(&ctl->client, key, &line);
+    read_key(&ctl->client, view_of(key->decoded, key->decoded_size), &line);
     spool_open(&l->lines);
     spool_append(&l->lines, bytes_view(&line));
     spool_map(&l->lines);
     l->reader = reader_of_view(l->lines.content);
+}
+
+uint64_t listing_time_left_ms(struct client *client, struct view key)
+{
+    if (!ask_about_key(client, "/ttl/", key))
+        return 1;
+
+    json_auto_t *expiry = fields_parse(&client->body);
+    return (uint64_t)MAX(field_number(expiry, "left_ms"), 1);
 }
 
 /* The changes of one key stay in the order of their places in the snapshot. */

@@ -33,11 +33,15 @@ void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *
 /* Like listing_open, but sends no request if the mirror of the prefix is current. */
 void listing_open_mirrored(struct listing *l, struct ctl *ctl, const struct operand *prefix, struct mirror *mirror);
 /* Sets *out to the next key, in key order, or returns false at the end. The record is valid until
- * the next call. For a key with a lease, ttl_ms is the lease's TTL; from a mirror, `lease` may be
- * set instead. */
+ * the next call. For a key with a lease, `lease` is not 0, and ttl_ms is the lease's TTL; from a
+ * mirror, ttl_ms may be 0. */
 bool listing_next(struct listing *l, struct record *out);
 void listing_rewind(struct listing *l);
 void listing_close(struct listing *l);
+
+/* Asks how long a listed key with a TTL or a lease has left. The result is at least 1, even if the
+ * key has changed or expired since the listing. */
+uint64_t listing_time_left_ms(struct client *client, struct view key);
 
 /* Returns whether the key ends with a slash and has an empty value. Consul's UI creates such a key
  * for each directory. */

@@ -1,7 +1,6 @@
 /* The preview, as text or as one line of JSON. */
 #include "ctl/key_sets/preview.h"
 
-#include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,7 +10,6 @@
 #include "ctl/io/visible.h"
 #include "ctl/key_sets/mask.h"
 #include "ctl/key_sets/sensitive.h"
-#include "ctl/key_sets/syntax.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
 
@@ -137,15 +135,15 @@ static void show_change(struct preview *p, enum fate fate, struct view key, stru
 
 void preview_set(struct preview *p, const struct record *next, const struct record *current)
 {
-    struct why fault;
+    const enum fate fate = record_exists(current) ? FATE_CHANGED : FATE_CREATED;
 
-    show_change(p, record_exists(current) ? FATE_CHANGED : FATE_CREATED, next->key,
-                (struct diff_texts){.before = current->value, .after = next->value});
-    if (!syntax_find_fault(next, &fault))
+    show_change(p, fate, next->key, (struct diff_texts){.before = current->value, .after = next->value});
+    if (p->args->json || !are_all_named(p, fate))
         return;
-    p->invalid_count++;
-    if (p->args->diff || p->invalid_count <= PREVIEW_KEYS_MAX)
-        syntax_warn(next->key, &fault);
+    if (next->ttl_ms != 0)
+        printf("    \\ it expires in %s\n", output_time((next->ttl_ms + 999) / 1000).text);
+    else if (record_expires(current))
+        puts("    \\ it no longer expires");
 }
 
 void preview_delete(struct preview *p, const struct record *current)
@@ -207,9 +205,4 @@ void preview_end(const struct preview *p)
         print_json(p);
     else
         print_text(p);
-    if (p->invalid_count == 0)
-        return;
-    /* The warnings themselves may have scrolled off the screen. */
-    output_flush();
-    warnx("warning: %s would get a value that does not parse", output_keys(p->invalid_count).text);
 }

@@ -12,8 +12,9 @@
 #include "ctl/io/diff.h"
 #include "wire/record.h"
 
-#define PREVIEW_HAS_TIME "it has a TTL or a lease"
-#define PREVIEW_MASKED   "the value is masked; -show-secrets prints it"
+#define PREVIEW_HAS_TIME    "it has a TTL or a lease"
+#define PREVIEW_IS_EXCLUDED "it matches -exclude"
+#define PREVIEW_MASKED      "the value is masked; -show-secrets prints it"
 
 /* The kind of change that is planned for a key. */
 enum fate {
@@ -34,7 +35,6 @@ struct preview {
     /* For cp and mv: the key from which preview_set's value comes. Its name can also mask it. */
     struct view original;
     uint64_t counts[FATES];
-    uint64_t invalid_count; /* new values that do not parse (syntax.h) */
     /* For -json: the listed keys as the items of a JSON array, one buffer for each kind of
      * change. */
     struct bytes named[FATE_UNCHANGED];
@@ -52,7 +52,7 @@ void preview_print_value(const struct arguments *args, struct view value);
 
 void preview_init(struct preview *p, const struct arguments *args, const char *counterpart);
 /* Shows a created or changed key. `current` is its current record, or all zero if the key is
- * new. Warns if the new value does not parse. */
+ * new. */
 void preview_set(struct preview *p, const struct record *next, const struct record *current);
 void preview_delete(struct preview *p, const struct record *current);
 /* Shows the deletion of a key whose value lives on under another name. */

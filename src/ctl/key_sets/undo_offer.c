@@ -1,5 +1,6 @@
 #include "ctl/key_sets/undo_offer.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +17,14 @@ static void print_command(FILE *out, const struct arguments *args, const char *s
     fwrite(command.data, 1, command.size, out);
 }
 
-static bool offer_plan(const struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix)
+/* The undo that restores the most keys comes first. Each later form is tried if the leader has
+ * refused the one before it. */
+static const struct undo_form {
+    const char *parameters, *option;
+} forms[] = {{"", ""}, {"&include-ttl&skip-ttl", " -include-ttl"}, {"&skip-ttl", ""}};
+
+static bool offer_plan(const struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix,
+                       const struct undo_form *form)
 {
     json_auto_t *plan = fields_parse(&ctl->client.body);
     const long skipped = field_number(plan, "skipped");
@@ -24,11 +32,12 @@ static bool offer_plan(const struct ctl *ctl, FILE *out, const char *done, long 
     if (field_number(plan, "restored") + field_number(plan, "deleted") > 0) {
         if (skipped > 0)
             fprintf(out, "An undo will skip %s with a TTL or a lease.\n", output_keys((uint64_t)skipped).text);
-        fprintf(out, "%s To take this back: %s undo %ld\n", done, ctl->args.invocation, revision);
+        fprintf(out, "%s To take this back: %s undo %ld%s%s\n", done, ctl->args.invocation, revision, form->option,
+                skipped > 0 ? " -skip-ttl" : "");
         return true;
     }
     if (skipped > 0)
-        fprintf(out, "%s Undo cannot restore a key with a TTL or a lease.\n", done);
+        fprintf(out, "%s Undo cannot restore these keys, which had a TTL or a lease.\n", done);
     else
         fprintf(out, "%s No value has changed.\n", done);
     if (prefix == NULL)
@@ -62,13 +71,19 @@ static void explain_refusal(const struct ctl *ctl, FILE *out, const char *done, 
 
 bool undo_offer(struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix)
 {
-    struct request r = {.http.method = "POST", .response_ms = UNDO_OFFER_MS};
+    const char *code = ctl->client.response.code;
 
-    http_set_path(&r.http, "/undo?revision=%ld&dry-run", revision);
-    const enum outcome outcome = client_request(&ctl->client, &r);
-    http_request_clear(&r.http);
-    if (outcome == OUTCOME_DONE)
-        return offer_plan(ctl, out, done, revision, prefix);
+    for (size_t i = 0; i < countof(forms); i++) {
+        struct request r = {.http.method = "POST", .response_ms = UNDO_OFFER_MS};
+
+        http_set_path(&r.http, "/undo?revision=%ld&dry-run%s", revision, forms[i].parameters);
+        const enum outcome outcome = client_request(&ctl->client, &r);
+        http_request_clear(&r.http);
+        if (outcome == OUTCOME_DONE)
+            return offer_plan(ctl, out, done, revision, prefix, &forms[i]);
+        if (strcmp(code, "has_ttl") != 0 && strcmp(code, "too_large") != 0)
+            break;
+    }
     explain_refusal(ctl, out, done, revision, prefix);
     return false;
 }

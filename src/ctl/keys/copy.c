@@ -7,6 +7,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/spool.h"
 #include "ctl/key_sets/difference.h"
+#include "ctl/key_sets/exclusion.h"
 #include "ctl/key_sets/listing.h"
 
 struct copy {
@@ -52,9 +53,9 @@ static void check_keys(const struct arguments *args, const struct copy *c)
     if (!ends_with_slash(&c->to) || consent_is_forced(args, PROBLEM_PREFIX))
         return;
     if (ends_with_slash(&c->from))
-        errx(EXIT_USAGE, "these look like prefixes: did you mean %s -prefix %s %s? If not, add -force", args->name,
-             c->from.encoded, c->to.encoded);
-    errx(EXIT_USAGE, "%s is not a directory: give the full name of the new key, or add -force", c->to.encoded);
+        errx(EXIT_USAGE, "these look like prefixes: did you mean %s -prefix %s %s? If not, add -force=prefix",
+             args->name, c->from.encoded, c->to.encoded);
+    errx(EXIT_USAGE, "%s is not a directory: give the full name of the new key, or add -force=prefix", c->to.encoded);
 }
 
 static void open_key(struct ctl *ctl, struct copy *c)
@@ -73,8 +74,8 @@ static void open_key(struct ctl *ctl, struct copy *c)
 static void check_end_of_prefix(const struct arguments *args, const struct operand *prefix)
 {
     if (operand_ends_within_word(prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
-        errx(EXIT_USAGE, "the prefix %s also includes %sx: did you mean %s/? If not, add -force", prefix->encoded,
-             prefix->encoded, prefix->encoded);
+        errx(EXIT_USAGE, "the prefix %s also includes %sx: did you mean %s/? If not, add -force=prefix",
+             prefix->encoded, prefix->encoded, prefix->encoded);
 }
 
 /* A key with both prefixes would be an original and a copy at once. */
@@ -87,6 +88,15 @@ static void check_overlap(const struct copy *c)
              c->to.encoded);
 }
 
+/* A pattern with the prefix would match nothing, and so protect nothing. */
+static void check_globs(const char *const *globs, const struct operand *prefix)
+{
+    for (; *globs != NULL; globs++)
+        if (view_starts_with(view_of_text(*globs), view_of_operand(prefix)))
+            errx(EXIT_USAGE, "-exclude is relative to the prefix: did you mean the pattern /%s? If not, write ./%s",
+                 *globs + prefix->decoded_size, *globs);
+}
+
 static void open_prefix(struct ctl *ctl, struct copy *c)
 {
     if (ctl->args.prefix[0] == '\0') /* it may be a variable that was not set */
@@ -94,6 +104,9 @@ static void open_prefix(struct ctl *ctl, struct copy *c)
     c->from = operand_parse(ctl->args.prefix);
     c->to = operand_parse(ctl->args.operands[0]);
     check_overlap(c);
+    exclusion_check(ctl->args.excludes);
+    check_globs(ctl->args.excludes, &c->from);
+    check_globs(ctl->args.excludes, &c->to);
     check_end_of_prefix(&ctl->args, &c->from);
     check_end_of_prefix(&ctl->args, &c->to);
     listing_open(&c->originals, ctl, &c->from);

@@ -1,5 +1,4 @@
 /* get and del for all keys of a prefix. */
-#include <err.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -11,6 +10,7 @@
 #include "ctl/io/output.h"
 #include "ctl/key_sets/from.h"
 #include "ctl/key_sets/listing.h"
+#include "ctl/key_sets/siblings.h"
 #include "ctl/key_sets/undo_offer.h"
 #include "ctl/limits.h"
 
@@ -66,25 +66,15 @@ static json_t *send_deletion(struct ctl *ctl, struct request *r)
     return fields_parse(&ctl->client.body);
 }
 
-/* The prefix "app" includes app-dev/. `count` is the number of all its keys. */
-static void warn_of_siblings(struct client *client, const struct operand *prefix, uint64_t count)
+/* The listing needs read permission, which a user may lack who gives -force=prefix. */
+static void check_siblings(struct ctl *ctl, const struct operand *prefix)
 {
-    if (prefix->decoded_size == 0 || prefix->decoded[prefix->decoded_size - 1] == '/')
-        return;
-    struct request dry_run = deletion_of(prefix);
+    struct siblings siblings = {.prefix = prefix};
 
-    http_add_to_path(&dry_run.http, "/&dry-run");
-    const enum outcome outcome = client_request(client, &dry_run);
-    http_request_clear(&dry_run.http);
-    if (outcome != OUTCOME_DONE)
+    if (consent_is_forced(&ctl->args, PROBLEM_PREFIX))
         return;
-    json_auto_t *plan = fields_parse(&client->body);
-    const uint64_t below = (uint64_t)field_number(plan, "deleted");
-
-    output_flush();
-    if (below > 0 && below < count)
-        warnx("this includes %s outside %s/; to exclude such keys, use the prefix %s/", output_keys(count - below).text,
-              prefix->encoded, prefix->encoded);
+    siblings_note_listing(&siblings, &ctl->client, 0, siblings_note_changed);
+    siblings_object(&siblings, &ctl->args);
 }
 
 static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
@@ -102,7 +92,6 @@ static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
         printf("This will delete %s with the prefix %s\n", output_keys(count).text, prefix->encoded);
     else
         printf("This will delete all keys in the cluster: %s\n", output_keys(count).text);
-    warn_of_siblings(&ctl->client, prefix, count);
 }
 
 static void print_deleted(struct ctl *ctl, uint64_t count, long revision, const struct operand *prefix)
@@ -118,6 +107,7 @@ int run_del_prefix(struct ctl *ctl)
     struct operand prefix = operand_parse_prefix(&ctl->args);
 
     show_dry_run(ctl, &prefix);
+    check_siblings(ctl, &prefix);
     consent_confirm_or_exit(&ctl->args, "Delete");
 
     struct request deletion = deletion_of(&prefix);

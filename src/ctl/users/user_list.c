@@ -89,17 +89,10 @@ static void add_rate_limits(struct bytes *cells, const json_t *user)
     add_limit(cells, field_number(limits, "watches"), "watch", "watches");
 }
 
-static const char *text_at(const json_t *array, size_t i)
-{
-    const char *text = json_string_value(json_array_get(array, i));
-
-    return text != NULL ? text : "?";
-}
-
 static void add_each(struct bytes *cells, const json_t *permissions)
 {
     for (size_t i = 0; i < json_array_size(permissions); i++)
-        add_item(cells, " ", text_at(permissions, i));
+        add_item(cells, " ", field_text_at(permissions, i));
 }
 
 /* "write:app/; role readers: read:config/ read:[a,c)" */
@@ -109,10 +102,10 @@ static void add_permissions(struct bytes *cells, const json_t *user, const json_
 
     add_each(cells, json_object_get(user, "rights"));
     for (size_t i = 0; i < json_array_size(roles); i++) {
-        const json_t *permissions = json_object_get(all_roles, text_at(roles, i));
+        const json_t *permissions = json_object_get(all_roles, field_text_at(roles, i));
 
         add_item(cells, "; ", "role");
-        add_item(cells, " ", text_at(roles, i));
+        add_item(cells, " ", field_text_at(roles, i));
         bytes_append_text(cells, json_array_size(permissions) > 0 ? ":" : ": -");
         add_each(cells, permissions);
     }
@@ -152,7 +145,7 @@ static void warn_of_silent_members(const json_t *response)
     const json_t *names = json_object_get(response, "unheard");
 
     for (size_t i = 0; i < json_array_size(names); i++)
-        warnx("LAST USE excludes requests to %s, which did not report them", text_at(names, i));
+        warnx("LAST USE excludes requests to %s, which did not report them", field_text_at(names, i));
 }
 
 /* On standard error, so that the table keeps its columns for scripts. */
@@ -169,7 +162,8 @@ static void report_rotation(const json_t *user, const json_t *response)
     else
         bytes_append_text(&text, "has not been seen since the members started");
     for (size_t i = 0; i < json_array_size(unheard); i++)
-        add_item(&text, i == 0 ? "; it may be in use at members that did not report it: " : ", ", text_at(unheard, i));
+        add_item(&text, i == 0 ? "; it may be in use at members that did not report it: " : ", ",
+                 field_text_at(unheard, i));
     warnx("the old token of %s %.*s", field_text(user, "name"), (int)text.size, (const char *)text.data);
 }
 

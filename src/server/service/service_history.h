@@ -78,6 +78,7 @@ bool service_changes_close(struct service_changes *c);
 struct service_undo {
     enum undo_scope scope;
     bool is_dry_run;
+    enum undo_ttls ttls;
     uint64_t revision; /* for UNDO_REVISION */
 
     /* The fields of this group are for UNDO_PREFIX. */

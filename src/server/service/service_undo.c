@@ -107,8 +107,8 @@ static void count_and_visit(void *context, enum undo_action action, const struct
         v->of_caller(v->context, action, key);
 }
 
-static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, struct service_undo_plan *plan,
-                      struct service_result *r)
+static bool find_rows(struct long_read *l, enum undo_ttls ttls, undo_visitor *visit, void *context,
+                      struct service_undo_plan *plan, struct service_result *r)
 {
     struct visit v = {.quota_list = &l->node->options.quotas, .of_caller = visit, .context = context};
     enum err err = 0;
@@ -116,7 +116,8 @@ static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, s
     if (plan->command.revision > r->store_revision) /* later entries have changed no key */
         return true;
     v.copies = kv_copies_new(l->txn);
-    err = kv_history_plan_undo(l->txn, l->budget, &plan->command, count_and_visit, &v, &plan->runs, &plan->effect);
+    err =
+        kv_history_plan_undo(l->txn, l->budget, &plan->command, ttls, count_and_visit, &v, &plan->runs, &plan->effect);
     plan->copied = kv_copies_finish(v.copies);
     plan->quotas = v.quotas;
     if (!long_read_check(l, err, view_of(NULL, 0), r))
@@ -146,7 +147,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
         is_open = open_for_revision(&l, n, undo, &plan.command, r);
     else
         is_open = open_for_prefix(&l, n, undo, &plan.command, r);
-    if (is_open && find_rows(&l, visit, context, &plan, r))
+    if (is_open && find_rows(&l, undo->ttls, visit, context, &plan, r))
         *out = plan;
     else
         service_undo_plan_clear(&plan);

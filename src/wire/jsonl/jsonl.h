@@ -78,7 +78,9 @@ bool jsonl_read_record(struct reader *r, struct record *out);
 /* Reads the next line of a bulk write: key, value and TTL. The keys may be in any order, and there
  * is no header or trailer. */
 bool jsonl_read_bulk(struct reader *r, size_t value_max, struct record *out);
-/* Reads the next line of a listing like jsonl_read_bulk, and takes "etag" as the revision. */
+/* Reads the next line of a listing like jsonl_read_bulk, and takes "etag" as the revision. A
+ * listing does not name a key's lease, so such a key gets this id beside the lease's TTL. */
+#define JSONL_UNNAMED_LEASE UINT64_MAX
 bool jsonl_read_listed(struct reader *r, struct record *out);
 /* One line of a transaction. It has the fields of a bulk write, plus "etag" and "delete". Unknown
  * fields are rejected. */

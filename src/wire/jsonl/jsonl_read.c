@@ -474,6 +474,8 @@ bool jsonl_read_listed(struct reader *r, struct record *out)
 
     if (!read_line(r, JSON_LINE_MAX_BYTES, &l) || !take_head(&l, out))
         return false;
+    if (has(&l, LEASE_TTL))
+        out->lease = JSONL_UNNAMED_LEASE;
     return take_number(&l, ETAG, &out->revision) && take_lease_ttl(&l, out) && take_value(&l, &out->value);
 }
 

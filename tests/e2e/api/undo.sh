@@ -84,17 +84,20 @@ for key in p/back p/changed p/created 'p/timed-later?ttl=1h' q; do put "$key" ne
 for key in p/deleted p/timed p/leased; do answers DELETE 1 /db/$key 204 -L; done
 put p/back old >/dev/null
 
-undo "prefix=p/&to=$then&dry-run" 200
+undo "prefix=p/&to=$then" 409
+matches "keys with a TTL or a lease stop the undo" '"error":"has_ttl".*"skipped":3,' "$body"
+undo "prefix=p/&to=$then&dry-run" 409
+undo "prefix=p/&to=$then&skip-ttl&dry-run" 200
 seen=$(number revision)
 put p/changed newest >/dev/null
-undo "prefix=p/&to=$then&seen=$seen" 409
+undo "prefix=p/&to=$then&skip-ttl&seen=$seen" 409
 matches "seen= notices a change after the dry run" '"changed_keys":\["p/changed"\]' "$body"
-undo "prefix=p/&to=$then&seen=999999" 400
-undo "prefix=p/&to=$then&dry-run" 200
+undo "prefix=p/&to=$then&skip-ttl&seen=999999" 400
+undo "prefix=p/&to=$then&skip-ttl&dry-run" 200
 seen=$(number revision)
 put 'p/timed-later?ttl=1h' new >/dev/null
 put q new >/dev/null
-undo "prefix=p/&to=$then&seen=$seen" 200
+undo "prefix=p/&to=$then&skip-ttl&seen=$seen" 200
 equals "but none of keys that it leaves alone" "2 1 3 $then" "$(counts) $(number to)"
 equals "keys with a time or a lease are named" "p/leased p/timed p/timed-later" \
     "$(grep -o 'p/[a-z-]*' <<<"$body" | sort | xargs)"
@@ -105,6 +108,17 @@ equals "and stay as they are" '{"key":"p/back","value":"old"}
 {"key":"p/timed-later","ttl":3600,"value":"new"}' "$(values 3 p/)"
 equals "an unchanged key keeps its ETag" "$same" "$(listing 3 p/same)"
 check "a key beside the prefix keeps its value" test_value 3 q new
+undo "prefix=p/&to=$then&include-ttl" 409
+matches "include-ttl cannot restore a lease" '"skipped_keys":\["p/leased"\]' "$body"
+undo "prefix=p/&to=$then&include-ttl&skip-ttl&seen=$seen" 409
+matches "and notices a change of a key with a TTL" '"changed_keys":.*"p/timed-later"' "$body"
+undo "prefix=p/&to=$then&include-ttl&skip-ttl" 200
+included=$(number revision)
+equals "it restores the others" "2 0 1 $then" "$(counts) $(number to)"
+equals "with their former TTLs" '{"key":"p/timed","ttl":3600,"value":"old"}
+{"key":"p/timed-later","value":"old"}' "$(values 3 p/timed)"
+undo "revision=$included&include-ttl" 200
+equals "and can be undone" '{"key":"p/timed-later","ttl":3600,"value":"new"}' "$(values 3 p/timed)"
 undo "all&to=9999-01-01T00:00:00Z" 200
 equals "the present has nothing to undo" "0 0 0" "$(counts)"
 

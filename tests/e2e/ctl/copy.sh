@@ -91,12 +91,41 @@ ctl put timed/from/lock 1 -ttl 1h
 ctl put timed/from/plain 1
 ctl put timed/from/blocked 1
 ctl put timed/to/blocked 2 -ttl 1h
-gives 0 'skip timed/to/blocked: it has a TTL.*skip timed/from/lock: .*warning: 2 keys of timed/from/ will not be moved' \
-    mv -prefix timed/from/ timed/to/ -yes
+gives 2 'TTL or a lease: timed/to/blocked. Add -skip-ttl' mv -prefix timed/from/ timed/to/ -yes
+gives 2 'TTL or a lease: timed/to/blocked' cp timed/from/plain timed/to/blocked -yes
+gives 1 'differs from timed/from/ in 3 keys' cp -prefix timed/from/ timed/to/ -check
+before=$(pairs timed/)
+gives 0 'it no longer expires.*it expires in.*undo [0-9]+ -include-ttl$' mv -prefix timed/from/ timed/to/ -yes -include-ttl
+equals "-include-ttl moves all keys" 'to/blocked "1" to/lock "1" to/plain "1"' "$(pairs timed/)"
+# shellcheck disable=SC2086 # a list of words
+gives 0 Done undo ${said##* undo } -yes
+equals "and the undo moves them back" "$before" "$(pairs timed/)"
+gives 0 'skip timed/to/blocked: it has a TTL.*skip timed/from/lock: ' mv -prefix timed/from/ timed/to/ -yes -skip-ttl
 equals "mv keeps what it has skipped" 'from/blocked "1" from/lock "1" to/blocked "2" to/plain "1"' "$(pairs timed/)"
-gives 2 'nothing was changed: .*TTL or a lease' mv -prefix timed/from/ timed/to/ -yes
-gives 2 'nothing was changed: .*TTL or a lease' cp timed/from/lock timed/x -yes
-gives 2 'nothing was changed: .*TTL or a lease' cp timed/to/plain timed/to/blocked -yes
+
+eventually "the TTL runs" 10 says '^59m5[0-7]s left' ttl timed/from/lock
+gives 0 Done cp timed/from/lock timed/copy -yes
+gives 0 'left of 59m' ttl timed/copy
+gives 0 Done mv timed/from/lock timed/copy -yes
+gives 0 'left of 59m' ttl timed/copy
+
+as_admin=(-H "Authorization: Bearer $(head -n 1 admin.token)")
+answers POST 1 /v3/lease/grant 200 -d '{"ID":7,"TTL":600}' "${as_admin[@]}"
+answers POST 1 /v3/kv/put 200 -d "{\"key\":\"$(printf leased/a | base64)\",\"lease\":7}" "${as_admin[@]}"
+gives 2 'TTL or a lease: leased/a' cp leased/a unleased/a -yes
+gives 2 'TTL or a lease: leased/a' cp -prefix leased/ unleased/ -yes
+gives 0 Done cp -prefix leased/ unleased/ -yes -include-ttl
+gives 0 'left of (10m|9m[0-9]+s)$' ttl unleased/a
+
+# ---- -exclude ----
+
+for key in dev/{app,db/host,debug} live/{app,db/host,own/key,stale}; do ctl put $key "${key%%/*}"; done
+gives 64 'relative to the prefix: did you mean the pattern /db/' cp -prefix dev/ live/ -exclude live/db/ -yes
+gives 0 'skip dev/db/host: it matches -exclude' cp -prefix dev/ live/ -prune -exclude db/ -exclude /own -exclude 'de*' -yes
+equals "a promotion leaves the excluded keys alone" 'app "dev" db/host "live" own/key "live"' "$(pairs live/)"
+ctl put dev/debug newest
+gives 0 Done mv -prefix dev/ live/ -exclude host -exclude debug -yes
+equals "mv leaves them where they are" 'db/host "dev" debug "newest"' "$(pairs dev/)"
 
 # ---- mistakes ----
 
@@ -150,17 +179,17 @@ ctl put app/a value
 gives 0 'input was empty' put app/a <<<''
 ctl put app/a value
 gives 0 '^$' put app/a ''
-ctl put 'app/a b' value -ttl 1h
-gives 0 'input was empty.*cannot restore.*To see the old value: ' put 'app/a b'
-equals "that command prints the value" value "$(PATH=$build:$PATH sh -c "${said##*old value: }")"
 
 gives 0 '^$' put app/a.json '{"a": 1}'
 gives 0 '^raftctl: warning: the new value of app/a.json is not valid JSON, at line 2: ' put app/a.json $'{\n"a": }'
 equals "the value is stored anyway" $'{\n"a": }' "$(ctl get app/a.json)"
 ctl put app/b $'a: 1\n b: 2'
-gives 0 'b.yml is not valid YAML, at line 2: .*1 key would get a value that does not parse' cp app/b app/b.yml -dry-run
+gives 2 'b.yml is not valid YAML, at line 2: .*1 key would get a value that does not parse' cp app/b app/b.yml -dry-run
 mkdir files
 for n in {10..39}; do echo '[' >"files/$n.yaml"; done
-gives 0 '29.yaml is not valid YAML.*warning: 30 keys would get.*"revision"' apply -prefix files/ files -yes -json
+gives 2 '29.yaml is not valid YAML.*30 keys would get.*-force=syntax' apply -prefix files/ files -yes
+gives 2 '-force=syntax.*here -force=prefix' apply -prefix files files -yes -force
+prints_nothing "nothing is written" ctl ls files
+gives 0 '"revision"' apply -prefix files/ files -yes -json -force=syntax
 gives 0 '^Nothing to change[^!]*skipped.$' apply -prefix files/ files
 finish

@@ -57,10 +57,14 @@ gives 0 $'change app/db/main.conf\n    -host = a\n    \\+host = b\n.*-prune woul
     apply -prefix app/ site -diff -dry-run
 gives 0 '^\{"created":0,"changed":1,"deleted":1,"skipped":1,"unchanged":9,"kept":0,"created_keys":\[\],'\
 '"changed_keys":\["app/db/main.conf"\],"deleted_keys":\["app/empty"\],"skipped_keys":\["app/lock"\]\}$' \
-    apply -prefix app/ site -prune -dry-run -json
+    apply -prefix app/ site -prune -dry-run -json -skip-ttl
+for consent in -yes -dry-run '-yes -force'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 2 'TTL or a lease: app/lock. Add -skip-ttl.*nothing was changed' apply -prefix app/ site -prune $consent
+done
 ctl put apple 1
 on_terminal y "$raftctl apply -prefix app/ site -prune" >shown
-matches "on a terminal it asks" 'delete app/empty.*skip app/lock: it has a TTL.*Apply\? \[y/N\].*Done' "$(cat shown)"
+matches "on a terminal it asks" 'delete app/empty.*skip app/lock: it has a TTL.*Apply despite these problems\? \[y/N\].*Done' "$(cat shown)"
 gives 1 'no such key' get app/empty
 equals "a key with a time stays, and so does one of another prefix" me1 "$(ctl get app/lock && ctl get apple)"
 gives 0 Done undo "$(sed -n 's/.*raftctl undo \([0-9]*\).*/\1/p' shown)" -yes
@@ -90,7 +94,7 @@ meanwhile '' put app/db/main.conf theirs
 matches "a change of a key that it would write" '^1 .*since the preview \(app/db/main.conf\)' "$said"
 meanwhile '' del app/db-x
 matches "the deletion of one that was equal" '^1 .*since the preview \(app/db-x\)' "$said"
-meanwhile -prune put app/new 1
+meanwhile '-prune -skip-ttl' put app/new 1
 matches "a new key, with -prune" '^1 .*nothing was changed, because keys have changed' "$said"
 equals "none of these has written anything" theirs "$(ctl get app/db/main.conf)"
 meanwhile '' put app/new 2
@@ -128,7 +132,22 @@ truncate -s 10G site/long
 gives 2 '^[^"]*site/long is larger than 32 MiB[^"]*$' apply -prefix fresh/ site -yes # before any preview
 rm site/long
 check "none of these has changed a key" cmp original <(pairs app/)
-gives 0 'delete 10:.*Done' apply -prefix app/ bare -prune -yes -force
+gives 2 'accepts one problem, here -force=prefix' apply -prefix app bare -prune -yes -force -skip-ttl
+gives 0 'delete 10:.*Done' apply -prefix app/ bare -prune -yes -force -skip-ttl
+gives 64 'takes one or more of prefix, .*not "emtpy"' apply -prefix app/ bare -force=prefix,emtpy
+
+# ---- keys with a TTL ----
+
+mkdir timed
+printf new >timed/a
+ctl put timed/a old -ttl 1h
+gives 1 'change timed/a' apply -prefix timed/ timed -check
+gives 2 'TTL or a lease: timed/a' apply -prefix timed/ timed -yes
+gives 64 'not both' apply -prefix timed/ timed -yes -skip-ttl -include-ttl
+gives 0 'Nothing to change: 0 unchanged, 1 skipped' apply -prefix timed/ timed -yes -skip-ttl
+gives 0 'it expires in (1h|59m).*undo [0-9]+ -include-ttl$' apply -prefix timed/ timed -yes -include-ttl
+matches "the key has the file's value, and still expires" '^new.* left of (1h|59m)' "$(ctl get timed/a && ctl ttl timed/a)"
+gives 0 'Nothing to change: 1 unchanged' apply -prefix timed/ timed -check
 
 # ---- keys that are no files ----
 
@@ -142,7 +161,8 @@ prints_nothing "nothing is written then" ls -A jail
 gives 0 'Exported 1 key, and skipped 11' export -prefix odd/ jail/odd -force
 equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | paste -sd " ")"
 gives 0 'skip odd/directory/: it ends with a slash.*Nothing to change: 1 unchanged, 11 skipped' \
-    apply -prefix odd/ jail/odd -prune -yes
+    apply -prefix odd/ jail/odd -prune -yes -force=unusable
+gives 2 'keeps keys that cannot be files: odd/, .* and 6 more' apply -prefix odd/ jail/odd -prune -yes
 
 for key in a a-between a/b; do ctl put "both/$key" 1; done
 gives 2 'both/a would be a file.*both/a/b needs a directory' export -prefix both/ both
@@ -194,7 +214,15 @@ git init -q repo/conf/nested
 printf '%s\r\n' .env '*~' cache/ out/ link '*.log' '!keep.log' >repo/.gitignore
 touch repo/conf/{.env,port,port~,':!a',keep.log,cache/x,out/{tracked,other},nested/{.env,x}} repo/conf/$'a\nb.log'
 git -C repo add -f conf/out/tracked
-gives 0 'conf/.env is included.*-gitignore.*create r/.env' apply -prefix r/ repo/conf -dry-run
+echo hunter2 >repo/conf/.env
+gives 2 'git ignores files in repo/conf: .*Add -gitignore.*-no-gitignore' apply -prefix r/ repo/conf -yes -force -diff
+greps_nothing "the preview does not print them" hunter2 <<<"$said"
+prints_nothing "and nothing is published" ctl ls r/
+gives 0 'create r/.env' apply -prefix r/ repo/conf -no-gitignore -dry-run
+gives 64 'not both' apply -prefix r/ repo/conf -no-gitignore -gitignore
+matches "without git, a work tree is refused" 'git: No such file.*-no-gitignore.*74$' \
+    "$(env PATH="$dir/none" "$raftctl" apply -prefix r/ repo/conf -yes 2>&1 || echo $?)"
+check "but another directory is not" env PATH="$dir/none" "$raftctl" apply -prefix r/ other -dry-run
 ln -s cache repo/conf/link
 wanted=r/%3A%21a,r/keep.log,r/nested/x,r/out/tracked,r/port
 equals "-gitignore follows git's rules" $wanted "$(created -prefix r/ repo/conf -gitignore)"
@@ -208,7 +236,9 @@ ctl put r/removed/port 1
 gives 1 'delete r/removed/port' apply -prefix r/ repo/conf -gitignore -prune -check
 gives 64 'relative to the directory: .* pattern /port' apply -prefix r/ repo/conf/ -exclude ./repo/conf/port -dry-run
 printf '.env\rlink\r' >repo/.gitignore # git does not understand these line ends
-gives 0 'conf/.env is included' apply -prefix r/ repo/conf -gitignore -exclude link -dry-run
+gives 2 'look local: .env, nested/.env, port~.*-force=local' apply -prefix r/ repo/conf -gitignore -exclude link -dry-run
+git -C repo add -f conf/.env conf/port~
+gives 0 'This will create' apply -prefix r/ repo/conf -exclude link -exclude nested -dry-run # they are tracked
 gives 74 'needs git and a work tree' apply -prefix r/ other -gitignore -yes
 matches "without git nothing is applied" 'git: No such file.*nothing was changed.*74$' \
     "$(env PATH="$dir/none" "$raftctl" apply -prefix r/ repo/conf -gitignore -yes 2>&1 || echo $?)"
@@ -224,23 +254,24 @@ masks() {
 
 mkdir -p vault/secrets
 for name in .env prod.env DB_PASSWORD htpasswd apiToken secrets/db; do echo hunter2 >vault/$name; done
-masks apply -prefix v/ vault -diff
-gives 0 Done apply -prefix v/ vault -yes
+gives 2 'look local: .env' apply -prefix v/ vault -yes
+masks apply -prefix v/ vault -force=local -diff
+gives 0 Done apply -prefix v/ vault -force=local -yes
 ctl backup vault.dump >/dev/null
 ctl put v/token hunter3
 ctl put v/.env hunter4
-masks apply -prefix v/ vault -prune -diff
+masks apply -prefix v/ vault -force=local -prune -diff
 masks restore -prefix v/ vault.dump -diff
 masks undo "$(newest -limit 1)" -diff
 masks undo -prefix v/ -to "$before" -diff
 
 # ---- -check ----
 
-gives 1 'change v/.env.*differs from vault in 1 key' apply -prefix v/ vault -check -yes
+gives 1 'change v/.env.*differs from vault in 1 key' apply -prefix v/ vault -force=local -check -yes
 equals "-check writes nothing, even with -yes" hunter4 "$(ctl get v/.env)"
 ctl put v/.env <vault/.env
-gives 0 'Nothing to change' apply -prefix v/ vault -check
-gives 1 '"deleted_keys":\["v/token"\]' apply -prefix v/ vault -check -prune -json
+gives 0 'Nothing to change' apply -prefix v/ vault -force=local -check
+gives 1 '"deleted_keys":\["v/token"\]' apply -prefix v/ vault -force=local -check -prune -json
 
 # ---- placeholders, ConfigMaps and encodings ----
 
@@ -344,7 +375,7 @@ matches "-force accepts them" 'Exported 4 keys, and skipped 2.*status 0' "$(igno
 matches "both keys of a collision are named" 'case/db/c is .*key case/DB/.*case/port is .*key case/Port' \
     "$(ignoring_case export -prefix case/ folded)"
 matches "apply -prune keeps the keys that export has skipped" '4 unchanged, 2 skipped.*status 0' \
-    "$(ignoring_case apply -prefix case/ folded -prune -check)"
+    "$(ignoring_case apply -prefix case/ folded -prune -check -force=unusable)"
 
 in_lower_case() {
     LOWER_CASE=yes ignoring_case "$@"
@@ -365,7 +396,7 @@ for round in first second; do
 done
 prints_nothing "no temporary directory remains" find lower folded sensitive -name '.raftctl*'
 matches "apply -prune from a lower-case mount keeps the skipped keys" '3 unchanged, 3 skipped.*status 0' \
-    "$(in_lower_case apply -prefix case/ lower -prune -check)"
+    "$(in_lower_case apply -prefix case/ lower -prune -check -force=unusable)"
 matches "apply -prune does not rename keys to lower case" 'would rename keys.*status 2' \
     "$(in_lower_case apply -prefix lone/ lone-lower -prune -yes)"
 

@@ -123,13 +123,14 @@ ctl put web/changed new
 ctl del web/deleted
 ctl put web/created new
 set_key web/lock me -ttl 1h
-gives 1 'skip 1 key.*web/lock.*nothing was changed' undo "$revision" -yes
+gives 2 'skip 1 key.*web/lock.*-skip-ttl.*nothing was changed' undo "$revision" -yes
+gives 1 'skips all of these keys' undo "$revision" -yes -skip-ttl
 gives 3 "^Taking web/ back to revision $then will
   restore 2 keys: web/[a-z]+, web/[a-z]+
   delete 1 key: web/created
   skip 1 key with a TTL or a lease: web/lock
-" undo -prefix web/ -to "$then"
-gives 3 '^Taking all keys back' undo -all -to "$then"
+" undo -prefix web/ -to "$then" -skip-ttl
+gives 3 '^Taking all keys back' undo -all -to "$then" -skip-ttl
 
 # write_at_question OPTION...: somebody writes while the user reads what the undo will do.
 write_at_question() {

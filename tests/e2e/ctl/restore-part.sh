@@ -77,21 +77,28 @@ gives 3 'The backup has 6 keys with the prefix app/, as of revision.*change app/
   delete app/new: 1 byte
   skip app/session: .*
   change app/%FF%00: from 4 to 3000 bytes
-This will create 1 key, change 2 and delete 1: 1 unchanged, 3 skipped.*give -yes' restore -prefix app/ old.dump
+This will create 1 key, change 2 and delete 1: 1 unchanged, 3 skipped.*give -yes' restore -prefix app/ old.dump -skip-ttl
+gives 2 'TTL or a lease: app/leased, app/lock, app/session' restore -prefix app/ old.dump -yes -force
 gives 2 'cut.dump, at byte' restore -prefix app/ cut.dump -yes
 gives 1 'old.dump has no such keys' restore -prefix app/new old.dump -yes
 gives 64 'the prefix is empty' restore -prefix '' old.dump -yes
 check "these change nothing" cmp after-mistake <(ctl get -all)
 
 for file in "${backups[@]}" -; do
-    gives 0 'To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' restore -prefix app/ "$file" -yes < <(cat old.dump)
+    gives 0 'To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' restore -prefix app/ "$file" -yes -skip-ttl < <(cat old.dump)
     check "the keys are as they were" cmp wanted <(ctl get -prefix app/ | grep -v ^app/lock)
     equals "other keys keep their values" later/later/me "$(ctl get ap)/$(ctl get app0)/$(ctl get app/lock)"
     equals "and an equal one its revision" "$same" "$(ctl get app/same -json)"
     gives 0 Done undo "${said##* }" -yes
     check "the undo takes it back" cmp after-mistake <(ctl get -all)
 done
-gives 0 'change 4 and delete 1' restore -all old.dump -dry-run
+gives 0 'change 4 and delete 1' restore -all old.dump -dry-run -skip-ttl
+gives 0 'undo [0-9]+ -include-ttl$' restore -prefix app/ old.dump -yes -include-ttl
+equals "-include-ttl restores each TTL, and that of a lease" 'leased 7200 session 3600' \
+    "$(ctl get -prefix app/ -json | sed -En 's|.*"app/([a-z]+)".*"ttl":([0-9]+).*|\1 \2|p' | xargs)"
+# shellcheck disable=SC2086 # a list of words
+gives 0 Done undo ${said##* undo } -yes
+check "that undo takes it back, too" cmp after-mistake <(ctl get -all)
 
 # ---- a prefix that is being written ----
 
@@ -124,25 +131,38 @@ ctl del hot/clock
 restore_while_written 4 -missing -force
 equals "-missing does not overwrite a key that was just created" 4 "$(ctl get hot/clock)"
 
-gives 0 'the prefix hot also includes hot-dev/; .* use the prefix hot/' restore -prefix hot hot.dump -dry-run
-gives 0 'includes 1 key outside hot/; .* use the prefix hot/' del -prefix hot -dry-run
-preview_restore_and_del() { # PREFIX
-    ctl restore -prefix "$1" hot.dump -dry-run && ctl del -prefix "$1" -dry-run
-}
-for prefix in hot/ hot-dev ho; do
-    prints_nothing "the prefix $prefix gets no warning" stderr_of preview_restore_and_del $prefix
+# ---- siblings of a prefix ----
+
+gives 0 'change hot/clock' restore -prefix hot hot.dump -dry-run # hot-dev/ does not differ
+set_key hot-dev/x old
+ctl put hot-dev/x new
+ctl put job1 1
+ctl put job2 1
+ctl get -all >before
+gives 2 'prefix hot also includes hot-dev/x: use the prefix hot/, or add -force=prefix' restore -prefix hot hot.dump -yes -force
+gives 2 'prefix hot also includes hot-dev/x' del -prefix hot -yes
+gives 2 'prefix hot also includes hot-dev/x' undo -prefix hot -to "$revision" -yes
+gives 2 'prefix hot-d also includes hot-dev/x' del -prefix hot-d -yes -json
+gives 64 'takes only one -prefix' del -prefix hot/ -prefix job -yes
+check "these change nothing" cmp before <(ctl get -all)
+for prefix in hot/ hot-dev hot- job 'hot -force=prefix'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 0 '^This will delete [^:]*$' del -prefix $prefix -dry-run
 done
+gives 0 'delete 2 keys' undo -prefix job -to "$revision" -dry-run
+gives 0 'Done' restore -prefix hot hot.dump -yes -force=prefix
 
 # ---- a second, empty cluster ----
 
 start 2
 eventually "a second cluster is ready" 10 ready 2
 ctl backup empty.dump -servers "$(at 2)"
-gives 0 'the backup is empty' restore empty.dump -dry-run
+gives 2 'the backup is empty.*-force=empty' restore empty.dump -yes
+gives 0 'cannot be undone' restore empty.dump -dry-run -force=empty
 ctl user add -- -web >/dev/null 2>&1
 ctl backup 'with users.dump'
 gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore 'with users.dump' -dry-run -servers "$(at 2)"
-gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore -all 'with users.dump' -dry-run -servers "$(at 2)"
+gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore -all 'with users.dump' -dry-run -skip-ttl -servers "$(at 2)"
 
 # paste_offer ARGUMENT...: runs the command at the end of `said`.
 # shellcheck disable=SC2120 # check passes arguments
@@ -158,6 +178,10 @@ RAFTCTL_SERVERS=$(at 2) gives 0 Deleted del -all -yes
 check "the offered undo runs" paste_offer -yes
 equals "in the cluster of a variable for one command" 1 "$(ctl get '~/a' -servers "$(at 2)")"
 ctl put '~/a' 2 -ttl 1h -servers "$(at 2)"
+gives 0 'undo [0-9]+ -include-ttl$' del -prefix '~/' -yes -servers "$(at 2)"
+check "the offered undo of a key with a TTL runs" paste_offer -yes
+answers POST 2 /v3/lease/grant 200 -d '{"ID":7,"TTL":7200}'
+answers POST 2 /v3/kv/put 200 -d "{\"key\":\"$(printf '~/a' | base64)\",\"value\":\"Mg==\",\"lease\":7}"
 gives 0 'what they were' del -prefix '~/' -yes -servers "$(at 2)"
 equals "an offered prefix is quoted" '~/a "2"' "$(paste_offer)"
 gives 0 'is valid until you run' user rotate -- -web
@@ -167,7 +191,7 @@ stop 2
 # ---- an undo below the compact revision ----
 
 ctl del -prefix app/ -yes >deleted
-deletion=$(sed -n 's/.*raftctl undo //p' deleted)
+deletion=$(sed -En 's/.*raftctl undo ([0-9]+).*/\1/p' deleted)
 for value in 1 2; do ctl put other $value; done
 ctl compact "$(ctl history -limit 1 2>/dev/null | awk 'NR == 2 { print $1 }')" -yes >/dev/null
 file=before-$deletion.dump
@@ -189,10 +213,10 @@ done
 chmod 600 users
 start 1 -users users
 eventually "the member checks users" 10 ready 1
-gives 2 'reader.*write' restore -prefix app/ old.dump -yes -token-file reader.token
-gives 2 'narrow.*write' restore -prefix app/ old.dump -yes -token-file narrow.token
-gives 2 'owner.*read' restore -prefix ap old.dump -yes -token-file owner.token
+gives 2 'reader.*write' restore -prefix app/ old.dump -yes -skip-ttl -token-file reader.token
+gives 2 'narrow.*write' restore -prefix app/ old.dump -yes -skip-ttl -token-file narrow.token
+gives 2 'owner.*read' restore -prefix ap old.dump -yes -skip-ttl -token-file owner.token
 prints_nothing "these write no key" ctl ls app/ -token-file owner.token
-gives 0 'create 4 keys.*Done' restore -prefix app/ old.dump -yes -token-file owner.token
+gives 0 'create 4 keys.*Done' restore -prefix app/ old.dump -yes -skip-ttl -token-file owner.token
 check "the permissions to the prefix are enough" cmp wanted <(ctl get -prefix app/ -token-file owner.token)
 finish

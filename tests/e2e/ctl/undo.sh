@@ -62,7 +62,7 @@ gives 0 'created web/a$' history -b "$then" -prefix web/a
 
 # ---- the changes of one user ----
 
-gives 0 'Nothing to undo.*no key begins with /web/, either now or at that revision' undo -prefix /web/ -to "$then"
+gives 2 'no key begins with /web/, either now or at that revision' undo -prefix /web/ -to "$then"
 gives 64 'needs its own -prefix' undo -prefix web/ secret -to "$then"
 gives 64 'specify the time or revision' undo -by web
 gives 64 'the value is empty' undo -by '' -to "$then"
@@ -95,31 +95,34 @@ for ((i = 0; i < 500; i++)); do
     printf '{"key":"/registry/example.org/kind%s/x","value":"v"}\n' $i/shop $i/other
 done >kinds
 ctl import kinds >/dev/null
+set_key /registry/namespaces/shop v
 set_key mark before
 ctl del -prefix /registry/ -yes >/dev/null
 gives 64 'one of the prefixes is empty' undo -prefix '' -prefix web/ -to "$revision" -yes
 answers POST 1 "/undo?prefix=web/&prefix=&to=$revision" 400 "${as_alice[@]}"
 web gives 2 'may not write' undo -prefix web/ -prefix secret -to "$then" -yes
 for n in 1 2 3; do gives 0 'restore 500 keys' -servers "$(at $n)" undo "${kinds[@]}" -to "$revision" -dry-run; done
-gives 0 'restore 1 key[^:]*: [^:]*raftctl: no key begins with /regsitry/, either now or at that revision[^/]*$' \
+gives 2 'restore 1 key[^:]*: [^:]*raftctl: no key begins with /regsitry/, either now or at that revision.*-force=empty' \
     undo -prefix /registry/example.org/kind1/shop/ -prefix web/ -prefix /regsitry/ -to "$revision" -dry-run
 recipe=$(sed -n '/^raftctl undo .*namespaces/,/^\.Ed/{ /^\./d; s/\\e/\\/g; p; }' "$top/man/raftd-kubernetes.7")
-matches "the manual's undo of a namespace finds them" 'Done: 500 restored' \
+matches "the manual's undo of a namespace finds them" 'Done: 501 restored' \
     "$(PATH=$build:$PATH timeout "$patience" bash -c "${recipe//10m/$revision} -yes" 2>&1)"
-gives 0 'created 500 keys' history -limit 1
-equals "only those keys are back" "500 0" "$(ctl ls /registry/ | grep -c shop) $(ctl ls /registry/ | grep -c other)"
+gives 0 'created 501 keys' history -limit 1
+equals "only those keys are back" "501 0" "$(ctl ls /registry/ | grep -c shop) $(ctl ls /registry/ | grep -c other)"
 
 # ---- what del offers ----
 
 set_key locks/a me -ttl 1h
-gives 0 'Deleted 1 key. Undo cannot restore a key with a TTL.*: [^ ]+ raftctl (get -prefix locks/ -at [0-9]+)$' \
-    del -prefix locks/ -yes
-# shellcheck disable=SC2086 # a list of words
-gives 0 '^locks/a "me"$' ${BASH_REMATCH[1]}
-set_key locks/a me -ttl 1h
 set_key locks/b me
-gives 0 $'will skip 1 key with a TTL.*\nDeleted 2 keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' del -prefix locks/ -yes
-gives 0 'Done: 1 restored, 0 deleted, 1 skipped' undo "${said##* }" -yes
+gives 0 'Deleted 2 keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo ([0-9]+) -include-ttl$' del -prefix locks/ -yes
+deletion=${BASH_REMATCH[1]}
+gives 2 'skip 1 key.*such as locks/a. Add -skip-ttl.*nothing was changed' undo "$deletion" -yes
+prints_nothing "without consent nothing is undone" ctl ls locks/
+matches "the answer y accepts the skipped key" 'Undo despite these problems.*Done: 1 restored, 0 deleted, 1 skipped' \
+    "$(on_terminal y "$raftctl undo $deletion")"
+gives 0 'Nothing to undo' undo -prefix locks/ -to $((deletion - 1)) -yes -skip-ttl
+gives 0 'Done: 1 restored, 0 deleted, 0 skipped' undo -prefix locks/ -to $((deletion - 1)) -yes -include-ttl
+gives 0 'left of 1h$' ttl locks/a
 
 # ---- a search is bounded ----
 

@@ -135,6 +135,7 @@ bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget 
  * have no plan. Returns ERR_NOT_FOUND if undo->revision has been compacted, and ERR_INVALID if
  * `undo` names a revision above the store's. */
 enum err kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo,
-                              undo_visitor *visit, void *context, struct bytes *runs, struct undo_plan *out);
+                              enum undo_ttls ttls, undo_visitor *visit, void *context, struct bytes *runs,
+                              struct undo_plan *out);
 
 #endif

@@ -44,6 +44,7 @@ struct undoing {
     const struct undo *undo;
     struct metadata metadata;     /* before the undo */
     struct kv_applying *applying; /* NULL: this is a plan, or the first pass */
+    enum undo_ttls ttls;
     undo_visitor *visit;
     void *context;
     struct row_runs_writer runs; /* of a plan; without `out` none are listed */
@@ -206,8 +207,18 @@ static bool expires(const struct record *r)
     return (r->lease != 0 || r->ttl_ms != 0) && !BROKEN(UNDO_REVIVES_LOCKS);
 }
 
+/* A former lease may have ended, and belongs to the client that has granted it. */
+static bool is_skipped(const struct undoing *u, const struct undone_key *k)
+{
+    if (u->ttls == UNDO_INCLUDES_TTLS)
+        return k->then.lease != 0;
+    return expires(&k->then) || expires(&k->now);
+}
+
 static bool is_as_then(const struct undone_key *k)
 {
+    if (k->then.ttl_ms != k->now.ttl_ms || k->then.lease != k->now.lease)
+        return false;
     return record_exists(&k->then) == record_exists(&k->now) && view_equal(k->then.value, k->now.value);
 }
 
@@ -278,7 +289,7 @@ static enum err undo_row(struct undoing *u, struct history_old old)
         return err;
     if (u->undo->scope == UNDO_PREFIX && !record_exists(&k.then) && !record_exists(&k.now))
         return 0; /* it has come and gone */
-    if (expires(&k.then) || expires(&k.now)) {
+    if (is_skipped(u, &k)) {
         list_row(u);
         tell(u, UNDO_SKIP, &k);
         return 0;
@@ -493,11 +504,13 @@ enum err kv_undo_apply(struct kv_applying *a, const struct undo *undo)
 }
 
 enum err kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo,
-                              undo_visitor *visit, void *context, struct bytes *runs, struct undo_plan *out)
+                              enum undo_ttls ttls, undo_visitor *visit, void *context, struct bytes *runs,
+                              struct undo_plan *out)
 {
     struct undoing u = {.tables = kv_read_txn_tables(t, budget),
                         .undo = undo,
                         .metadata = *kv_read_txn_metadata(t),
+                        .ttls = ttls,
                         .visit = visit,
                         .context = context,
                         .runs.out = runs};

@@ -1,0 +1,66 @@
+#include "ctl/key_sets/exclusion.h"
+
+#include <err.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "ctl/io/exit_status.h"
+
+void exclusion_check(const char *const *globs)
+{
+    for (; *globs != NULL; globs++) {
+        if (**globs == '\0')
+            errx(EXIT_USAGE, "-exclude requires a non-empty GLOB");
+        if (strstr(*globs, "**") != NULL)
+            errx(EXIT_USAGE, "-exclude does not support **: a pattern without a slash matches at any depth");
+    }
+}
+
+static char *text_new(struct view view)
+{
+    char *text = strndup(view.size > 0 ? (const char *)view.data : "", view.size);
+
+    CHECK_ALLOC(text != NULL);
+    return text;
+}
+
+/* A slash at the end requires a directory, and any other anchors the pattern. */
+static bool glob_matches(const char *glob, struct view name, mode_t type)
+{
+    struct view rest = view_of_text(glob);
+
+    if (rest.data[rest.size - 1] == '/') {
+        if (!S_ISDIR(type))
+            return false;
+        rest.size--;
+    }
+    const bool is_anchored = memchr(rest.data, '/', rest.size) != NULL;
+    if (!text_skip(&rest, "./"))
+        (void)text_skip(&rest, "/");
+
+    char *pattern = text_new(rest), *path = text_new(name);
+    const bool matches = fnmatch(pattern, is_anchored ? path : basename(path), FNM_PATHNAME) == 0;
+    free(path);
+    free(pattern);
+    return matches;
+}
+
+bool exclusion_matches(const char *const *globs, struct view name, mode_t type)
+{
+    for (; *globs != NULL; globs++)
+        if (glob_matches(*globs, name, type))
+            return true;
+    return false;
+}
+
+bool exclusion_covers(const char *const *globs, struct view name)
+{
+    for (size_t size = 1; size < name.size; size++)
+        if (name.data[size] == '/' && exclusion_matches(globs, view_of(name.data, size), S_IFDIR))
+            return true;
+    return exclusion_matches(globs, name, S_IFREG);
+}
