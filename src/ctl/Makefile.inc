@@ -279,6 +279,8 @@ raftctl_SOURCES = \
 	src/ctl/top/top_screen.h \
 	src/ctl/top/top_tables.c \
 	src/ctl/top/top_tables.h \
+	src/ctl/users/rotation_use.c \
+	src/ctl/users/rotation_use.h \
 	src/ctl/users/user.c \
 	src/ctl/users/user.h \
 	src/ctl/users/user_list.c

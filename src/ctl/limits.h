@@ -181,6 +181,9 @@ constexpr unsigned PREVIEW_KEYS_MAX = 20;
 constexpr unsigned KEY_NAMES_MAX = 5;
 constexpr size_t KEY_NAME_SHOWN_MAX = 300;
 constexpr size_t KEY_NAMES_TEXT_SIZE = 2048;
+/* A rotation ends without consent only if its token has been unused for this long. That covers
+ * clients that send a request every minute or few. */
+constexpr uint64_t TOKEN_UNUSED_MS = 300000;
 
 /* Maximum number of keys that one request fetches when raftctl lists the keys of a past revision.
  * The number is large because the member scans all later changes for each request. */
@@ -398,6 +401,8 @@ constexpr unsigned INIT_CA_DAYS = 30 * 365;
 constexpr int64_t INIT_BACKDATED_S = 24L * 60 * 60;
 /* Maximum number of additional host names (-alias) in the members' certificates. */
 constexpr unsigned INIT_ALIASES_MAX = 32;
+/* Certificates whose lifetimes differ by less than this were issued with the same -ttl. */
+constexpr int64_t INIT_LIFETIME_SLACK_S = 60;
 /* Maximum number of names and addresses in one member's certificate, including the aliases. init.c
  * asserts that the number suffices. */
 constexpr unsigned INIT_SERVER_HOSTS_MAX = 36;

@@ -7,10 +7,11 @@
 #include "ctl/io/exit_status.h"
 
 static const char *const problem_names[PROBLEM_COUNT] = {
-    [PROBLEM_PREFIX] = "prefix",         [PROBLEM_SYNTAX] = "syntax",   [PROBLEM_EMPTY] = "empty",
-    [PROBLEM_LOCAL] = "local",           [PROBLEM_PRUNE] = "prune",     [PROBLEM_UNUSABLE] = "unusable",
-    [PROBLEM_INCOMPLETE] = "incomplete", [PROBLEM_CHANGED] = "changed", [PROBLEM_IN_USE] = "in-use",
-    [PROBLEM_LOCKOUT] = "lockout",       [PROBLEM_QUORUM] = "quorum",
+    [PROBLEM_PREFIX] = "prefix",         [PROBLEM_SYNTAX] = "syntax",         [PROBLEM_EMPTY] = "empty",
+    [PROBLEM_LOCAL] = "local",           [PROBLEM_PRUNE] = "prune",           [PROBLEM_UNUSABLE] = "unusable",
+    [PROBLEM_INCOMPLETE] = "incomplete", [PROBLEM_UNVERIFIED] = "unverified", [PROBLEM_CHANGED] = "changed",
+    [PROBLEM_IN_USE] = "in-use",         [PROBLEM_EXPIRED] = "expired",       [PROBLEM_LOCKOUT] = "lockout",
+    [PROBLEM_QUORUM] = "quorum",
 };
 
 const char *problem_name(enum problem problem)

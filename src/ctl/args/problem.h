@@ -10,8 +10,10 @@ enum problem {
     PROBLEM_PRUNE,      /* -prune would delete keys that the source probably ought to have */
     PROBLEM_UNUSABLE,   /* a key cannot be a file or a variable, and is left out */
     PROBLEM_INCOMPLETE, /* the result lacks part of the source */
+    PROBLEM_UNVERIFIED, /* a backup has no checksum, or has failed a proof */
     PROBLEM_CHANGED,    /* a key has changed since the preview */
     PROBLEM_IN_USE,     /* clients or members still use the old credentials */
+    PROBLEM_EXPIRED,    /* an expired temporary certificate would get a successor */
     PROBLEM_LOCKOUT,    /* the change locks the caller out */
     PROBLEM_QUORUM,     /* the responding voters would not form a majority */
     PROBLEM_COUNT

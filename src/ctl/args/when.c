@@ -258,10 +258,15 @@ void when_print_understood(const struct when *when)
         printf("The time is taken as %s.\n", words.text);
 }
 
-void when_warn_if_future(const struct when *when)
+bool when_is_future(const struct when *when)
 {
     uint64_t utc_ms = 0;
 
-    if (time_of(when->text, &utc_ms) && utc_ms > clock_wall_ms())
+    return time_of(when->text, &utc_ms) && utc_ms > clock_wall_ms();
+}
+
+void when_warn_if_future(const struct when *when)
+{
+    if (when_is_future(when))
         warnx("%s is in the future, so the current time is used", when_with_zone(when->text).text);
 }

@@ -35,5 +35,6 @@ struct when_words when_with_zone(const char *rfc_3339);
  * future. Both do nothing for a revision. */
 void when_print_understood(const struct when *when);
 void when_warn_if_future(const struct when *when);
+bool when_is_future(const struct when *when);
 
 #endif

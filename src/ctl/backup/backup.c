@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ctl/args/consent.h"
 #include "ctl/backup/from_archive.h"
 #include "ctl/backup/member_progress.h"
 #include "ctl/backup/scheduled.h"
@@ -133,13 +134,24 @@ static void print_fetched(const struct ctl *ctl, const json_t *backup, FILE *out
 
 static int save_scheduled(struct ctl *ctl, const char *target)
 {
-    json_auto_t *backups = scheduled_find(ctl);
+    bool is_partial = false;
+    json_auto_t *backups = scheduled_find(ctl, &is_partial);
 
     if (json_array_size(backups) == 0) {
         warnx("the members have no such backup: raftctl backup -list shows the available backups");
         return EXIT_UNMET;
     }
     for (size_t i = 0; i < json_array_size(backups); i++) {
+        const long revision = field_number(json_array_get(backups, i), "revision");
+        const bool is_older = revision < field_number(json_array_get(backups, 0), "revision");
+
+        /* A restore of an older backup than necessary loses writes. */
+        if (ctl->args.revision == 0 && (is_partial || is_older))
+            consent_object_unless_forced(&ctl->args, PROBLEM_INCOMPLETE,
+                                         "the best available backup has revision %ld, but there may be a newer one. "
+                                         "Try again",
+                                         revision);
+        consent_exit_if_objected();
         if (fetch(ctl, json_array_get(backups, i), target)) {
             print_fetched(ctl, json_array_get(backups, i), backup_report_stream(target));
             return EXIT_DONE;

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/backup/scheduled.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
@@ -283,7 +284,7 @@ static void print_result(const struct member_request *m, const struct arguments 
         warnx("no backup of %s is confirmed: %s", m->name, m->why.text);
 }
 
-static int conclude(const struct round *r)
+static int conclude(const struct round *r, const struct arguments *args)
 {
     size_t having[RESULTS] = {};
 
@@ -291,6 +292,11 @@ static int conclude(const struct round *r)
         having[r->members[i].result]++;
     if (having[RESULT_FAILED] > 0)
         return EXIT_NOT_APPLIED;
+    const bool is_partial = having[RESULT_DONE] > 0 && having[RESULT_DOWN] + having[RESULT_UNSUPPORTED] > 0;
+    if (is_partial && !consent_is_forced(args, PROBLEM_INCOMPLETE)) {
+        warnx("only some members have made a backup: add -force=incomplete if that is enough");
+        return EXIT_NOT_APPLIED;
+    }
     if (having[RESULT_DONE] > 0)
         return EXIT_DONE;
     if (having[RESULT_DOWN] > 0)
@@ -319,7 +325,7 @@ int run_backup_now(struct ctl *ctl)
         json_decref(r.members[i].report);
     }
 
-    const int status = conclude(&r);
+    const int status = conclude(&r, &ctl->args);
     free(r.members);
     return status;
 }

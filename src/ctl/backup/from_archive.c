@@ -14,6 +14,7 @@
 #include "base/timestamp.h"
 #include "ctl/archive_files/archive_open.h"
 #include "ctl/archive_files/catalogue.h"
+#include "ctl/args/consent.h"
 #include "ctl/backup/moment_report.h"
 #include "ctl/backup/period_print.h"
 #include "ctl/io/exit_status.h"
@@ -123,7 +124,7 @@ static void print_needed_files(const struct catalogue *c, const struct moment_ch
 enum attempt { ATTEMPT_SAVED, ATTEMPT_FOUND_CORRUPTION, ATTEMPT_IMPOSSIBLE };
 
 static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choice *choice, struct moment wanted,
-                                   const char *target, struct rebuilt *out)
+                                   const struct arguments *args, struct rebuilt *out)
 {
     struct rebuild_plan plan = choice->plan;
 
@@ -142,10 +143,10 @@ static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choi
         }
         plan = moment_plan(c, choice->period, limit);
     }
-    if (!rebuild_backup(c, plan, target, out))
-        return ATTEMPT_FOUND_CORRUPTION;
-    proof_results_warn(c, plan);
-    return ATTEMPT_SAVED;
+    if (proof_results_warn(c, plan))
+        consent_object_unless_forced(args, PROBLEM_UNVERIFIED, "choose a moment that -verify lists as proven");
+    consent_exit_if_objected();
+    return rebuild_backup(c, plan, args->operands[0], out) ? ATTEMPT_SAVED : ATTEMPT_FOUND_CORRUPTION;
 }
 
 static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,
@@ -170,7 +171,7 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
     if (args->dry_run) {
         print_needed_files(c, &choice);
     } else {
-        const enum attempt attempt = rebuild_moment(c, &choice, wanted, target, &result);
+        const enum attempt attempt = rebuild_moment(c, &choice, wanted, args, &result);
 
         if (attempt != ATTEMPT_SAVED)
             return attempt;

@@ -67,6 +67,12 @@ static void check_auth(const struct arguments *args, const struct backup_file *f
          auth_mode_name(file->auth));
 }
 
+static void check_checksum(const struct arguments *args, const struct backup_file *file)
+{
+    if (file->lacks_checksum)
+        consent_object_unless_forced(args, PROBLEM_UNVERIFIED, "restore a file from etcdctl snapshot save instead");
+}
+
 static struct content ask_for_present(struct client *client)
 {
     client_request_or_exit(client, &(struct request){.http.path = "/status"});
@@ -136,6 +142,7 @@ int run_restore(struct ctl *ctl)
     if (present.keys == 0 && present.cluster != backup.cluster)
         explain_users(&file, ctl->args.operands[0]);
     check_auth(&ctl->args, &file, present);
+    check_checksum(&ctl->args, &file);
     consent_confirm_or_exit(&ctl->args, "Restore");
     send_backup(ctl, &file.spool, present);
     backup_file_close(&file);
@@ -194,6 +201,7 @@ static enum txn_conditions choose_conditions(const struct arguments *args)
 
 int run_restore_part(struct ctl *ctl)
 {
+    const enum txn_conditions conditions = choose_conditions(&ctl->args);
     struct operand prefix = operand_parse_prefix(&ctl->args);
     struct backup_file file;
 
@@ -205,12 +213,13 @@ int run_restore_part(struct ctl *ctl)
     if (!ctl->args.json)
         describe_backup(ctl, &file, &prefix, present);
     check_auth(&ctl->args, &file, present);
+    check_checksum(&ctl->args, &file);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
                                                 .source = file.spool.name,
                                                 .question = "Restore",
                                                 .next = next_key,
                                                 .context = &file,
-                                                .conditions = choose_conditions(&ctl->args),
+                                                .conditions = conditions,
                                                 .is_backup = true,
                                                 .only_missing = ctl->args.missing,
                                                 .prunes = !ctl->args.missing});

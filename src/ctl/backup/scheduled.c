@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "ctl/args/consent.h"
 #include "ctl/backup/from_archive.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
@@ -20,6 +21,7 @@ struct search {
     long cluster;
     json_t *backups;
     json_t *responded; /* has a field for the name of each member that has */
+    bool is_partial;   /* the members may have more backups */
     bool is_scheduled;
     long of_other_clusters; /* the most that one member sees */
 };
@@ -34,9 +36,11 @@ static void take_response(struct search *s, const json_t *response, struct membe
     const json_t *backups = json_object_get(response, "backups");
     const uint64_t revision = s->ctl->args.revision;
 
-    if (field_is_true(response, "incomplete"))
+    if (field_is_true(response, "incomplete")) {
         warnx("%s is behind the newest backups in its -backup-dir, and does not list them",
               field_text(response, "member"));
+        s->is_partial = true;
+    }
     json_object_set_new(s->responded, field_text(response, "member"), json_true());
     s->is_scheduled = s->is_scheduled || field_is_true(response, "scheduled");
     s->of_other_clusters = MAX(s->of_other_clusters, field_number(response, "of_other_clusters"));
@@ -86,8 +90,10 @@ static void ask_all(struct search *s, const json_t *members)
 
         if (!field_has_text(member, "client") || field_exists(s->responded, field_text(member, "name")))
             continue;
-        if (!ask(s, scheduled_server(member)))
-            warnx("the backups of %s are not listed: %s", field_text(member, "name"), client->response.why.text);
+        if (ask(s, scheduled_server(member)))
+            continue;
+        warnx("the backups of %s are not listed: %s", field_text(member, "name"), client->response.why.text);
+        s->is_partial = true;
     }
 }
 
@@ -134,7 +140,7 @@ static void warn_of_gaps(const struct search *s)
               "list them");
 }
 
-json_t *scheduled_find(struct ctl *ctl)
+json_t *scheduled_find(struct ctl *ctl, bool *is_partial)
 {
     struct search s = {.ctl = ctl, .backups = json_array(), .responded = json_object()};
 
@@ -147,6 +153,7 @@ json_t *scheduled_find(struct ctl *ctl)
         http_add_to_path(&s.get, "?before=%s", ctl->args.before.when.text);
     ask_all(&s, json_object_get(cluster, "members"));
     warn_of_gaps(&s);
+    *is_partial = s.is_partial;
 
     json_t *found = sorted(s.backups);
     http_request_clear(&s.get);
@@ -212,7 +219,8 @@ static bool repeats_last(const json_t *backups, size_t i)
 
 static int list_scheduled(struct ctl *ctl)
 {
-    json_auto_t *backups = scheduled_find(ctl);
+    bool is_partial = false;
+    json_auto_t *backups = scheduled_find(ctl, &is_partial);
     const struct columns columns = columns_for(backups);
 
     if (!ctl->args.json)
@@ -227,7 +235,11 @@ static int list_scheduled(struct ctl *ctl)
             print_row(json_array_get(backups, i), columns);
         }
     }
-    return EXIT_DONE;
+    output_flush();
+    if (!is_partial || consent_is_forced(&ctl->args, PROBLEM_INCOMPLETE))
+        return EXIT_DONE;
+    warnx("the list may be incomplete: add -force=incomplete to accept that");
+    return EXIT_NOT_APPLIED;
 }
 
 int run_backup_list(struct ctl *ctl)

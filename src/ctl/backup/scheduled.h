@@ -9,8 +9,9 @@
 /* Returns the backups that match -before and -revision, newest first, in an array that the caller
  * releases. Each element is an item of GET /backups. Two added fields, "client" and "tls", say how
  * to reach a member that has the backup. If members share a backup directory, a file may appear
- * once for each of them. Warns about members that do not respond, and exits if none responds. */
-json_t *scheduled_find(struct ctl *ctl);
+ * once for each of them. If a member does not list all its backups, it warns and sets *is_partial.
+ * It exits if no member responds. */
+json_t *scheduled_find(struct ctl *ctl, bool *is_partial);
 struct member_address scheduled_server(const json_t *backup);
 
 #endif

@@ -179,7 +179,7 @@ const struct bytes *archive_search_page(struct archive_search *s, uint64_t rows)
     return &s->page;
 }
 
-bool archive_search_close(struct archive_search *s)
+struct search_faults archive_search_close(struct archive_search *s)
 {
     struct revisions searched = s->query.revisions;
 
@@ -190,7 +190,8 @@ bool archive_search_close(struct archive_search *s)
         warnx("the archive lacks the previous value for %" PRIu64 " change%s", s->unknown_previous,
               text_plural(s->unknown_previous));
 
-    const bool is_intact = !s->timeline.scan.has_found_corruption;
+    const struct search_faults faults = {.has_corruption = s->timeline.scan.has_found_corruption,
+                                         .has_gap = s->timeline.has_reported_gap};
     bytes_clear(&s->page);
     change_line_clear(&s->previous);
     spool_close(&s->spool);
@@ -198,5 +199,5 @@ bool archive_search_close(struct archive_search *s)
     search_query_clear(&s->query);
     timeline_close(&s->timeline);
     free(s);
-    return is_intact;
+    return faults;
 }

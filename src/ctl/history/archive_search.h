@@ -16,8 +16,12 @@ struct archive_search *archive_search_open(const struct arguments *args, enum hi
 /* Returns the lines of the next `rows` rows, and the line "next" if there are more. They are valid
  * until the next call. */
 const struct bytes *archive_search_page(struct archive_search *s, uint64_t rows);
-/* Warns of all that the archive lacks in the range that was searched. Returns false if the search
- * has found a corrupt file. */
-bool archive_search_close(struct archive_search *s);
+
+struct search_faults {
+    bool has_corruption;
+    bool has_gap; /* changes within the searched range are missing */
+};
+/* Warns of all that the archive lacks in the range that was searched. */
+struct search_faults archive_search_close(struct archive_search *s);
 
 #endif

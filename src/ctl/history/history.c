@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -137,21 +138,23 @@ static bool is_before_compact_revision(const struct when *since, const json_t *h
     return strcmp(since->text, field_text(history, "floor_time")) < 0;
 }
 
-/* Else the user takes a change that the history has lost for one that has not happened. */
-static void warn_if_cut(struct ctl *ctl, const struct when *since)
+/* Else the user takes a change that the history has lost for one that has not happened. Returns
+ * whether it has warned. */
+static bool warn_if_cut(struct ctl *ctl, const struct when *since)
 {
     struct client *client = &ctl->client;
 
     if (client_request(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)
-        return;
+        return false;
     json_auto_t *status = fields_parse(&client->body);
     const json_t *history = json_object_get(status, "history");
 
-    if (field_has_text(history, "floor_time") && is_before_compact_revision(since, history))
-        warnx("the history begins with revision %ld of %s. For older keys, %s undo -prefix PREFIX -to WHEN shows how "
-              "to restore from a backup. If the cluster has an archive, add -archive DIR to search that",
-              field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text,
-              ctl->args.invocation);
+    if (!field_has_text(history, "floor_time") || !is_before_compact_revision(since, history))
+        return false;
+    warnx("the history begins with revision %ld of %s. For older keys, %s undo -prefix PREFIX -to WHEN shows how "
+          "to restore from a backup. If the cluster has an archive, add -archive DIR to search that",
+          field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text, ctl->args.invocation);
+    return true;
 }
 
 int run_history(struct ctl *ctl)
@@ -164,7 +167,7 @@ int run_history(struct ctl *ctl)
         .table = {.args = args, .rows = rows_for(args)},
     };
     bool has_more = true;
-    bool is_intact = true;
+    struct search_faults faults = {};
 
     if (args->cluster != 0 && args->archive == NULL)
         errx(EXIT_USAGE, "history takes -cluster only with -archive");
@@ -177,16 +180,21 @@ int run_history(struct ctl *ctl)
     if (h.row_count == 0)
         warn_of_no_changes(&h);
     if (h.search != NULL)
-        is_intact = archive_search_close(h.search);
+        faults = archive_search_close(h.search);
     else if (!has_more && args->revision == 0 && (h.row_count == 0 || args->since.text[0] != '\0'))
-        warn_if_cut(ctl, &args->since);
+        faults.has_gap = warn_if_cut(ctl, &args->since);
     if (has_more && args->json)
         printf("{\"next\":\"%s\"}\n", h.before);
     else if (has_more)
         warnx("there %s more: add -before %s, or a greater -limit", strchr(h.before, '.') != NULL ? "are" : "may be",
               h.before);
     operand_clear(&h.subject);
-    if (!is_intact)
+    if (faults.has_corruption)
         return EXIT_REFUSED;
-    return h.row_count > 0 ? EXIT_DONE : EXIT_UNMET;
+    if (h.row_count == 0)
+        return EXIT_UNMET;
+    if (!faults.has_gap || consent_is_forced(args, PROBLEM_INCOMPLETE))
+        return EXIT_DONE;
+    warnx("changes of that period are missing: give a later -since, or add -force=incomplete");
+    return EXIT_REFUSED;
 }

@@ -264,6 +264,8 @@ static void report_gap(struct timeline *t, const struct segment *older, const st
         return;
     if (entry_of(t, older)->hides_changes)
         t->scan.has_found_corruption = true;
+    if (newer != NULL)
+        t->has_reported_gap = true;
     if (newer == NULL)
         warnx("the archive ends with revision %" PRIu64 "%s", gap.after, end_time_of(t, older).text);
     else

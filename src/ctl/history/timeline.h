@@ -23,6 +23,7 @@ struct timeline {
     size_t count;
     /* For each entry, the revision at which a later series replaces it; UINT64_MAX: none does. */
     uint64_t *replaced_at;
+    bool has_reported_gap; /* timeline_report_missing has named a gap within the archive */
 };
 
 /* Exits like archive_open, and also if `cluster` is 0 and the directory has several clusters. */

@@ -270,6 +270,8 @@ static void exit_without_work(struct ctl *ctl, const struct undoing *u, const js
     if (u->revision != 0)
         errx(EXIT_UNMET, "revision %" PRIu64 " changed no keys: raftctl history lists the revisions that did",
              u->revision);
+    if (when_is_future(&u->to))
+        errx(EXIT_UNMET, "nothing was changed, because -to is in the future: for an earlier day, give its date");
     if (!ctl->args.json)
         printf("Nothing to undo: the keys are as they were at revision %ld.\n", field_number(plan, "to"));
     output_flush();

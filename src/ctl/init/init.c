@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/client/token.h"
 #include "ctl/ctl.h"
 #include "ctl/init/init_ca.h"
@@ -172,24 +173,26 @@ static struct bytes read_added_options(const struct setup *s, const struct machi
 
 /* After the loss of its data a member founds a cluster if no other one of its list has any. So the
  * list must name the new members, too. */
-static void update_options(struct setup *s, const struct machine *m)
+static void update_options(struct setup *s, const struct arguments *args, const struct machine *m)
 {
     const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
     bytes_auto_t buffer = {};
     const struct view old = setup_read_text(s, path.text, &buffer);
 
     if (!layout_update_options(old, &s->machines, draft_replace_file(s->draft, path.text)))
-        warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: change its list of members by hand", s->dir,
-              path.text);
+        consent_object_unless_forced(args, PROBLEM_INCOMPLETE,
+                                     "%s/%s has no line that begins with RAFTD_CLUSTER=, so it would keep its old list "
+                                     "of members. Restore that line",
+                                     s->dir, path.text);
 }
 
 /* Writes s->machines into the options of those `present`, and into each list of servers. */
-static void update_lists(struct setup *s, const struct machines *present)
+static void update_lists(struct setup *s, const struct arguments *args, const struct machines *present)
 {
     struct view clients = bytes_view(&s->clients);
 
     for (unsigned i = 0; i < present->count; i++)
-        update_options(s, &present->all[i]);
+        update_options(s, args, &present->all[i]);
     layout_write_servers(&s->machines, draft_replace_file(s->draft, LAYOUT_SERVERS));
     for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients))
         layout_write_servers(&s->machines, draft_replace_file(s->draft, path_of(name, LAYOUT_SERVERS).text));
@@ -211,7 +214,7 @@ int run_init_add(struct ctl *ctl)
     common.uploads = uploads_load(s);
     const enum upload_kind kind = uploads_kind(&common.uploads);
 
-    update_lists(s, present);
+    update_lists(s, &ctl->args, present);
     for (unsigned i = 0; i < added.count; i++)
         draft_add_directory(s->draft, added.all[i].directory);
     add_machine_files(s, &added, &common);
@@ -285,7 +288,7 @@ int run_init_remove(struct ctl *ctl)
     }
     if (removed == 0)
         errx(EXIT_USAGE, "specify the machine, as in: raftctl init remove gamma");
-    update_lists(s, &s->machines);
+    update_lists(s, &ctl->args, &s->machines);
     steps_say(&s->steps, "If a client uses a copy of its directory, give it the new file " LAYOUT_SERVERS ".");
     if (!machines_are_local(&s->machines))
         steps_update_cluster(&s->steps, &s->machines, &s->machines);
@@ -369,7 +372,9 @@ static void renew_clients(struct setup *s, const struct arguments *args)
 
     for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients)) {
         if (is_chosen(args, name)) {
-            ca_certify_client(&s->ca, name, s->end, setup_replace_certificate(s, name));
+            const time_t end = args->operand_count > 0 ? s->end : setup_choose_successor_end(s, args, name);
+
+            ca_certify_client(&s->ca, name, end, setup_replace_certificate(s, name));
             if (uploads_is_archiver(s, name))
                 uploads_restart_archiver(s);
             else

@@ -7,6 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "ctl/init/init_machines.h"
@@ -255,6 +256,22 @@ bool ca_has_signed(const struct ca *a, struct view certificates)
     X509_free(x);
     BIO_free(reader);
     return has_signed;
+}
+
+struct validity ca_read_validity(struct view certificates)
+{
+    BIO *reader = new_reader(certificates);
+    X509 *x = read_certificate(reader);
+    struct validity validity = {};
+    int days = 0, seconds = 0;
+
+    if (x != NULL && ASN1_TIME_diff(&days, &seconds, X509_get0_notBefore(x), X509_get0_notAfter(x)) == 1) {
+        validity.lifetime_s = MAX((time_t)days * 24 * 60 * 60 + seconds - INIT_BACKDATED_S, 1);
+        validity.has_expired = X509_cmp_current_time(X509_get0_notAfter(x)) < 0;
+    }
+    X509_free(x);
+    BIO_free(reader);
+    return validity;
 }
 
 /* ---- members and clients ---- */

@@ -45,6 +45,13 @@ void ca_unlist(const struct ca *a, struct view certificates, struct bytes *out);
 /* Returns whether the CA has signed the first certificate. */
 bool ca_has_signed(const struct ca *a, struct view certificates);
 
+struct validity {
+    time_t lifetime_s; /* the -ttl with which it was issued */
+    bool has_expired;
+};
+/* Describes the first certificate. The result is all zeros if there is none. */
+struct validity ca_read_validity(struct view certificates);
+
 /* Each of these generates a key and a certificate for it that expires at `end`. It appends the
  * certificate to `out`, followed by the key. Both go in one file, so that they can be replaced
  * together atomically. */

@@ -409,14 +409,20 @@ static void undo_moves(const struct draft *d, const struct move *failed)
     }
 }
 
-static void sync_name(const char *path)
+/* The other files are still moved, because half a change would be worse. */
+static bool sync_name(const char *path)
 {
-    if (!sync_parent(path))
-        warn("%s is written, but a power failure may lose it", path);
+    if (sync_parent(path))
+        return true;
+    warn("%s is written, but a power failure may lose it", path);
+    return false;
 }
 
-static void move_all(const struct draft *d)
+/* These two return whether the new names are flushed. */
+static bool move_all(const struct draft *d)
 {
+    bool is_flushed = true;
+
     for (const struct move *m = TAILQ_FIRST(&d->moves); m != NULL; m = TAILQ_NEXT(m, link)) {
         const struct path place = target_of(d, m);
 
@@ -427,17 +433,19 @@ static void move_all(const struct draft *d)
             errno = reason;
             give_up(d, place.text);
         }
-        sync_name(place.text);
+        if (!sync_name(place.text))
+            is_flushed = false;
     }
     remove_temporary(d);
+    return is_flushed;
 }
 
 /* rename(2) replaces no directory that has files, so of two runs at the same time one fails. */
-static void move_whole(const struct draft *d)
+static bool move_whole(const struct draft *d)
 {
     if (rename(d->temporary.text, d->dir) != 0)
         give_up(d, d->dir);
-    sync_name(d->dir);
+    return sync_name(d->dir);
 }
 
 static void make_temporary(struct draft *d)
@@ -460,9 +468,8 @@ void draft_commit(struct draft *d)
     for (const struct file *f = STAILQ_FIRST(&d->files); f != NULL; f = STAILQ_NEXT(f, link))
         if (!write_file(d, f))
             give_up(d, d->dir);
-    if (d->lock == NOT_OPEN)
-        move_whole(d);
-    else
-        move_all(d);
+    const bool is_flushed = d->lock == NOT_OPEN ? move_whole(d) : move_all(d);
     sigprocmask(SIG_SETMASK, &before, NULL);
+    if (!is_flushed)
+        errx(EXIT_LOCAL_ERROR, "the disk of %s has failed to flush: check it before you use the files", d->dir);
 }

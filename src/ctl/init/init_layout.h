@@ -41,6 +41,7 @@
 #define LAYOUT_REMOTE      "offsite.remote"
 #define LAYOUT_RCLONE      "rclone.conf"
 #define LAYOUT_RECIPIENTS  "recipients"
+#define LAYOUT_SCRIPT      "offsite.sh"   /* the commands that bring the settings into effect */
 #define LAYOUT_DROP_IN     "offsite.conf" /* for systemd, if the remote is a path */
 /* The archiver is a client with this name, whose directory has two further files. */
 #define LAYOUT_ARCHIVER         "raftd-archive"

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/init/init_recipients.h"
@@ -72,7 +73,8 @@ static void check_arguments(const struct arguments *args)
 
 static void check_names(const struct setup *s)
 {
-    static const char *const names[] = {LAYOUT_OFFSITE_KEY, LAYOUT_REMOTE, LAYOUT_RCLONE, LAYOUT_RECIPIENTS};
+    static const char *const names[] = {LAYOUT_OFFSITE_KEY, LAYOUT_REMOTE, LAYOUT_RCLONE, LAYOUT_RECIPIENTS,
+                                        LAYOUT_SCRIPT};
 
     for (size_t i = 0; i < countof(names); i++)
         if (draft_finds_directory(s->draft, names[i]))
@@ -82,8 +84,9 @@ static void check_names(const struct setup *s)
                  s->dir, names[i]);
 }
 
-static void take_rclone_config(struct setup *s, const char *given, struct uploads *u)
+static void take_rclone_config(struct setup *s, const struct arguments *args, struct uploads *u)
 {
+    const char *given = args->rclone_config;
     const struct path kept = path_of(s->dir, LAYOUT_RCLONE);
     const char *file = given;
 
@@ -91,7 +94,12 @@ static void take_rclone_config(struct setup *s, const char *given, struct upload
         file = kept.text;
     if (file != NULL)
         remote_read_config(file, &u->rclone_config);
-    remote_check_config(u->remote, file, bytes_view(&u->rclone_config));
+    const unsigned remotes = remote_check_config(u->remote, file, bytes_view(&u->rclone_config));
+    if (given != NULL && remotes > 1)
+        consent_object_unless_forced(args, PROBLEM_LOCAL,
+                                     "%s defines %u remotes, and every member would get the credentials of all. Give "
+                                     "a file with only the sections that the uploads need",
+                                     file, remotes);
     if (file != NULL)
         draft_put_file(s->draft, LAYOUT_RCLONE, bytes_view(&u->rclone_config));
 }
@@ -106,7 +114,8 @@ static void put_remote(struct setup *s, const char *remote)
 
 /* ---- the machines ---- */
 
-static void equip_member(struct setup *s, const struct uploads *u, const struct machine *m)
+static void equip_member(struct setup *s, const struct arguments *args, const struct uploads *u,
+                         const struct machine *m)
 {
     const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
     bytes_auto_t buffer = {}, options = {.limit = BYTES_NO_LIMIT};
@@ -114,6 +123,7 @@ static void equip_member(struct setup *s, const struct uploads *u, const struct 
 
     bytes_append(&options, old.data, old.size);
     uploads_equip_member(s, u, m, &options);
+    uploads_check_member_command(args, m, bytes_view(&options));
     draft_put_file(s->draft, path.text, bytes_view(&options));
 }
 
@@ -156,7 +166,8 @@ static void mention_old_archiver(struct setup *s, const char *new_host)
         steps_say(&s->steps, "The archiver moves. On %s, run: systemctl disable --now raftd-archive", old.address.host);
 }
 
-static void set_up_archiver(struct setup *s, const struct uploads *u, const struct arguments *args)
+static void set_up_archiver(struct setup *s, const struct uploads *u, const struct arguments *args,
+                            struct steps *script)
 {
     const struct machine m = choose_archiver_machine(s, args->archive_host);
 
@@ -164,9 +175,9 @@ static void set_up_archiver(struct setup *s, const struct uploads *u, const stru
         errx(EXIT_LOCAL_ERROR, "%s/" LAYOUT_ARCHIVER " exists, but the archiver needs that name: rename the directory",
              s->dir);
     add_archiver_client(s, args);
-    uploads_equip_archiver(s, u, m.address.host);
+    uploads_equip_archiver(s, args, u, m.address.host);
     mention_old_archiver(s, m.address.host);
-    steps_start_archiver(&s->steps, &m, &s->machines, uploads_kind(u));
+    steps_start_archiver(script, &m, &s->machines, uploads_kind(u));
 }
 
 /* ---- the steps ---- */
@@ -183,7 +194,7 @@ static void introduce(struct setup *s, const struct uploads *u)
                              "write to it.");
 }
 
-static void add_member_steps(struct setup *s, const struct uploads *u)
+static void add_member_steps(const struct setup *s, const struct uploads *u, struct steps *script)
 {
     bytes_auto_t files = {.limit = BYTES_NO_LIMIT};
 
@@ -195,7 +206,23 @@ static void add_member_steps(struct setup *s, const struct uploads *u)
     if (u->has_archiver)
         bytes_append_text(&files, " " LAYOUT_USERS);
     bytes_append_char(&files, '\0');
-    steps_enable_uploads(&s->steps, &s->machines, (const char *)files.data, uploads_kind(u));
+    steps_enable_uploads(script, &s->machines, (const char *)files.data, uploads_kind(u));
+}
+
+static void put_script(struct setup *s, const struct uploads *u, const struct arguments *args)
+{
+    struct steps script;
+
+    steps_init_script(&script, s->dir);
+    add_member_steps(s, u, &script);
+    if (u->has_archiver)
+        set_up_archiver(s, u, args, &script);
+    steps_upload_backup(&script);
+    draft_put_file(s->draft, LAYOUT_SCRIPT, bytes_view(&script.text));
+    steps_clear(&script);
+    steps_say(&s->steps, "Run this script, which restarts the members one at a time,%s and uploads a backup:",
+              u->has_archiver ? " starts the archiver," : "");
+    steps_run_script(&s->steps);
 }
 
 static int set_up_uploads(const struct arguments *args)
@@ -209,15 +236,13 @@ static int set_up_uploads(const struct arguments *args)
     check_names(s);
     if (!machines_are_local(&s->machines))
         remote_check_for_service(u.remote);
-    take_rclone_config(s, args->rclone_config, &u);
+    take_rclone_config(s, args, &u);
     const bool has_private_key = recipients_provide(s, &u.recipients);
 
     for (unsigned i = 0; i < s->machines.count; i++)
-        equip_member(s, &u, &s->machines.all[i]);
+        equip_member(s, args, &u, &s->machines.all[i]);
     introduce(s, &u);
-    add_member_steps(s, &u);
-    if (u.has_archiver)
-        set_up_archiver(s, &u, args);
+    put_script(s, &u, args);
     put_remote(s, u.remote);
     if (!has_private_key)
         steps_say(&s->steps, "The keys are your own, so replace KEY below with the file of a private key.");

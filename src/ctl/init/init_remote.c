@@ -110,7 +110,7 @@ void remote_read_config(const char *file, struct bytes *out)
             bytes_append_char(out, (char)text.data[i]);
 }
 
-void remote_check_config(const char *remote, const char *file, struct view config)
+unsigned remote_check_config(const char *remote, const char *file, struct view config)
 {
     const struct view name = name_of(remote);
     unsigned sections = 0;
@@ -135,6 +135,5 @@ void remote_check_config(const char *remote, const char *file, struct view confi
     if (!is_defined)
         errx(EXIT_USAGE, "%s has no section [%.*s]: correct the remote, or give another file with -rclone-config", file,
              (int)name.size, (const char *)name.data);
-    if (sections > 1)
-        warnx("%s defines %u remotes, and every member gets the credentials of all", file, sections);
+    return sections;
 }

@@ -16,7 +16,7 @@ void remote_write_drop_in(const char *path, struct bytes *out);
 /* Appends the contents of a file or pipe, without a byte-order mark and carriage returns. */
 void remote_read_config(const char *file, struct bytes *out);
 /* Checks that a service can use `config` for the remote. `file` is its name, or NULL if the user
- * has given none. */
-void remote_check_config(const char *remote, const char *file, struct view config);
+ * has given none. Returns the number of remotes that it defines. */
+unsigned remote_check_config(const char *remote, const char *file, struct view config);
 
 #endif

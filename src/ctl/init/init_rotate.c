@@ -121,7 +121,7 @@ static void require_of_members(const struct rotation *r, enum probe_goal goal, c
             errx(EXIT_NOT_APPLIED, "the rotation is not verified: repeat this when every member is running");
         if (!consent_is_forced(r->args, PROBLEM_IN_USE))
             errx(EXIT_NOT_APPLIED, "nothing was changed: remove a member that is gone with raftctl members remove and "
-                                   "raftctl init remove, or add -force if it is only down");
+                                   "raftctl init remove, or add -force=in-use if it is only down");
         warnx("continuing because of -force");
         return;
     case PROBE_UNMET:
@@ -202,7 +202,8 @@ static void replace_old_certificates(struct rotation *r)
     }
     for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients)) {
         if (is_certified_by(s, name, &r->old_ca))
-            ca_certify_client(&s->ca, name, s->end, setup_replace_certificate(s, name));
+            ca_certify_client(&s->ca, name, setup_choose_successor_end(s, r->args, name),
+                              setup_replace_certificate(s, name));
     }
 }
 

@@ -6,13 +6,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/client/token.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
 #include "ctl/limits.h"
 
 /* Probes and health checks ask a member on its own machine. */
@@ -118,6 +121,7 @@ int setup_finish(struct setup *s, const struct arguments *args)
 {
     if (s->end != 0 && !ca_lasts_until(&s->ca, s->end))
         errx(EXIT_USAGE, "the certificates would expire after their CA: use a shorter -ttl");
+    consent_exit_if_objected();
     draft_commit(s->draft);
     if (args->json)
         steps_print_json(&s->steps, s->end);
@@ -255,6 +259,39 @@ void setup_certify_machine(const struct setup *s, const struct machine *m, struc
     for (size_t i = 0; i < countof(loopback_hosts); i++)
         setup_add_host(&hosts, loopback_hosts[i]);
     ca_certify_server(&s->ca, m->name, &hosts, s->end, out);
+}
+
+static struct validity read_validity(const struct setup *s, const char *directory)
+{
+    bytes_auto_t buffer = {};
+
+    return ca_read_validity(setup_read_text(s, path_of(directory, LAYOUT_CERTIFICATE).text, &buffer));
+}
+
+/* A client with a shorter certificate than all members was given access for that time only. */
+static bool is_temporary(const struct setup *s, struct validity client)
+{
+    for (unsigned i = 0; i < s->machines.count; i++)
+        if (client.lifetime_s + INIT_LIFETIME_SLACK_S >= read_validity(s, s->machines.all[i].directory).lifetime_s)
+            return false;
+    return client.lifetime_s > 0;
+}
+
+time_t setup_choose_successor_end(struct setup *s, const struct arguments *args, const char *client)
+{
+    const struct validity old = read_validity(s, client);
+    const time_t end = time(NULL) + old.lifetime_s;
+
+    if (!is_temporary(s, old))
+        return s->end;
+    const struct output_text lifetime = output_time((uint64_t)old.lifetime_s);
+    if (old.has_expired)
+        consent_object_unless_forced(args, PROBLEM_EXPIRED,
+                                     "the certificate of %s was valid for only %s, and has expired. Delete %s/%s",
+                                     client, lifetime.text, s->dir, client);
+    if (end < s->end)
+        steps_say(&s->steps, "The certificate of %s is again valid for only %s.", client, lifetime.text);
+    return MIN(end, s->end);
 }
 
 static struct path absolute(const char *path)

@@ -57,10 +57,14 @@ void setup_add_client_files(struct setup *s, const char *name);
 /* Returns the buffer for a directory's new LAYOUT_CERTIFICATE. */
 struct bytes *setup_replace_certificate(struct setup *s, const char *directory);
 void setup_certify_machine(const struct setup *s, const struct machine *m, struct bytes *out);
+/* Returns when the next certificate of a client expires that the user has not named. A temporary
+ * certificate keeps its lifetime, and its renewal is an objection once it has expired. */
+time_t setup_choose_successor_end(struct setup *s, const struct arguments *args, const char *client);
 /* Adds the user to the machine's users file. */
 void setup_admit(struct setup *s, const struct machine *m, const struct new_user *user);
 
-/* Writes the files, prints the steps, frees `s`, and returns the exit status. */
+/* Writes the files unless there is an objection (consent.h), prints the steps, frees `s`, and returns
+ * the exit status. */
 int setup_finish(struct setup *s, const struct arguments *args);
 
 #endif

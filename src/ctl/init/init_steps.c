@@ -35,6 +35,15 @@ void steps_init(struct steps *s, const char *dir)
     *s = (struct steps){.dir = dir, .text = {.limit = BYTES_NO_LIMIT}, .commands = json_array()};
 }
 
+void steps_init_script(struct steps *s, const char *dir)
+{
+    steps_init(s, dir);
+    s->is_script = true;
+    bytes_append_text(&s->text, "#!/bin/sh\n"
+                                "# Written by raftctl init offsite; repeat that command if the machines change.\n"
+                                "# Run it in the directory in which that command ran. It can be repeated.\n");
+}
+
 void steps_clear(struct steps *s)
 {
     bytes_clear(&s->text);
@@ -50,21 +59,35 @@ void steps_say(struct steps *s, const char *format, ...)
     if (vasprintf(&paragraph, format, arguments) < 0)
         DIE("out of memory");
     va_end(arguments);
-    bytes_printf(&s->text, "%s%s\n", s->text.size > 0 ? "\n" : "", paragraph);
+    if (s->is_script) {
+        bytes_append_text(&s->text, "\necho ");
+        shell_quote(&s->text, paragraph);
+        bytes_append_char(&s->text, '\n');
+    } else {
+        bytes_printf(&s->text, "%s%s\n", s->text.size > 0 ? "\n" : "", paragraph);
+    }
     free(paragraph);
 }
 
 /* ---- commands ---- */
 
+static void append_indented(struct bytes *text, struct view lines)
+{
+    while (lines.size > 0) {
+        const struct view line = text_cut(&lines, '\n');
+
+        bytes_printf(text, "    %.*s\n", (int)line.size, (const char *)line.data);
+    }
+}
+
 /* It clears `command`. */
 static void add_command(struct steps *s, struct bytes *command)
 {
     json_array_append_new(s->commands, json_stringn((const char *)command->data, command->size));
-    for (struct view rest = bytes_view(command); rest.size > 0;) {
-        const struct view line = text_cut(&rest, '\n');
-
-        bytes_printf(&s->text, "    %.*s\n", (int)line.size, (const char *)line.data);
-    }
+    if (s->is_script)
+        bytes_printf(&s->text, "%.*s || exit\n", (int)command->size, (const char *)command->data);
+    else
+        append_indented(&s->text, bytes_view(command));
     bytes_clear(command);
 }
 
@@ -330,7 +353,6 @@ static void restart_services(struct steps *s, const struct machines *list, const
     "{ flock -n \"$d/" file "\" true || kill $(grep -om 1 '[0-9]\\+' \"$d/" file "\" | head -n 1); } &&" GOES_ON       \
     "flock -w 60 \"$d/" file "\" true"
 
-/* This is no subshell, so that the members remain jobs of the user's shell. */
 static void restart_in_place(struct steps *s, const struct machines *list)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
@@ -405,14 +427,32 @@ void steps_start_archiver(struct steps *s, const struct machine *m, const struct
         start_archiver_service(s, m, members, kind);
 }
 
+void steps_upload_backup(struct steps *s)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    steps_say(s, "Upload a backup:");
+    append_admin_env(s, &command);
+    bytes_append_text(&command, " && raftctl backup -now");
+    add_command(s, &command);
+}
+
+void steps_run_script(struct steps *s)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&command, "sh ");
+    shell_quote(&command, path_of(s->dir, LAYOUT_SCRIPT).text);
+    add_command(s, &command);
+}
+
 void steps_check_uploads(struct steps *s, const char *identity)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
 
-    steps_say(s, "Upload a backup, and rehearse a recovery. This machine needs raftd, age, rclone and zstd:");
+    steps_say(s, "Rehearse a recovery. This machine needs raftd, age, rclone and zstd:");
     append_admin_env(s, &command);
-    bytes_append_text(&command, " && raftctl backup -now");
-    add_command(s, &command);
+    bytes_append_text(&command, " && ");
     bytes_append_text(&command, "raftd-offsite check");
     append_dir_option(s, &command);
     if (identity != NULL)

@@ -24,9 +24,11 @@ struct steps {
     const char *dir;
     struct bytes text; /* the human-readable output */
     json_t *commands;  /* the output for -json */
+    bool is_script;    /* `text` is a shell script instead, which stops at the first failure */
 };
 
 void steps_init(struct steps *s, const char *dir);
+void steps_init_script(struct steps *s, const char *dir);
 void steps_clear(struct steps *s);
 /* Adds a paragraph of explanation to the human-readable output. */
 [[gnu::format(printf, 2, 3)]]
@@ -61,8 +63,11 @@ void steps_enable_uploads(struct steps *s, const struct machines *list, const ch
  * archiver. Unless `kind` is UPLOADS_NONE, it first installs the programs. */
 void steps_start_archiver(struct steps *s, const struct machine *m, const struct machines *members,
                           enum upload_kind kind);
-/* Adds the commands that upload a backup and check it. `identity` is a placeholder for the private
- * key, or NULL if the top directory has the key. */
+void steps_upload_backup(struct steps *s);
+/* Adds the command that runs LAYOUT_SCRIPT. */
+void steps_run_script(struct steps *s);
+/* Adds the command that checks the uploads. `identity` is a placeholder for the private key, or NULL
+ * if the top directory has the key. */
 void steps_check_uploads(struct steps *s, const char *identity);
 
 /* `end` is when the new certificates expire, or 0 if there are none. */

@@ -1,11 +1,11 @@
 #include "ctl/init/init_uploads.h"
 
-#include <err.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/init/init_recipients.h"
 #include "ctl/init/init_remote.h"
@@ -89,20 +89,31 @@ static void set_upload_options(const struct uploads *u, const char *place, struc
         layout_set_option(options, "RCLONE_CONFIG", path_of(place, LAYOUT_RCLONE).text);
 }
 
+static struct view find_backup_command(struct view options)
+{
+    return text_trim(layout_find_option(options, "RAFTD_BACKUP_COMMAND"), "\"'");
+}
+
+void uploads_check_member_command(const struct arguments *args, const struct machine *m, struct view options)
+{
+    const struct view command = find_backup_command(options);
+
+    if (memmem(command.data, command.size, UPLOAD_PROGRAM, strlen(UPLOAD_PROGRAM)) == NULL)
+        consent_object_unless_forced(args, PROBLEM_INCOMPLETE,
+                                     "%s/" LAYOUT_OPTIONS " keeps its own RAFTD_BACKUP_COMMAND, and uploads nothing "
+                                     "unless that runs " UPLOAD_PROGRAM ". Put a # before the line",
+                                     m->directory);
+}
+
 void uploads_equip_member(struct setup *s, const struct uploads *u, const struct machine *m, struct bytes *options)
 {
     const bool is_local = machines_are_local(&s->machines);
-    const struct view command = text_trim(layout_find_option(bytes_view(options), "RAFTD_BACKUP_COMMAND"), "\"'");
 
     put_files(s, u, m->directory);
     layout_default_option(options, "RAFTD_BACKUP_DIR", is_local ? "backups" : LAYOUT_BACKUPS_ON_MACHINE);
     /* The operator's own command may be a wrapper. */
-    if (command.size == 0)
+    if (find_backup_command(bytes_view(options)).size == 0)
         layout_set_option(options, "RAFTD_BACKUP_COMMAND", UPLOAD_PROGRAM);
-    else if (memmem(command.data, command.size, UPLOAD_PROGRAM, strlen(UPLOAD_PROGRAM)) == NULL)
-        warnx("%s/" LAYOUT_OPTIONS " keeps its own RAFTD_BACKUP_COMMAND: unless that runs " UPLOAD_PROGRAM
-              ", put a # before the line, and run init offsite again",
-              m->directory);
     set_upload_options(u, is_local ? "." : LAYOUT_ON_MACHINE, options);
     if (u->has_archiver)
         layout_default_option(options, "RAFTD_EXPECT_ARCHIVE", "1");
@@ -143,17 +154,18 @@ static struct bytes read_archiver_options(const struct setup *s)
     return options;
 }
 
-static void warn_without_command(const struct setup *s, struct view options)
+static void check_archiver_command(const struct setup *s, const struct arguments *args, struct view options)
 {
     const struct view value = layout_find_option(options, "ARCHIVE_OPTIONS");
 
     if (value.size == 0 || memmem(value.data, value.size, "-command", strlen("-command")) == NULL)
-        warnx("the archiver uploads nothing until ARCHIVE_OPTIONS in %s/" ARCHIVER_OPTIONS
-              " has -command " UPLOAD_PROGRAM,
-              s->dir);
+        consent_object_unless_forced(args, PROBLEM_INCOMPLETE,
+                                     "the archiver would upload nothing. Give ARCHIVE_OPTIONS in %s/" ARCHIVER_OPTIONS
+                                     " the option -command " UPLOAD_PROGRAM,
+                                     s->dir);
 }
 
-void uploads_equip_archiver(struct setup *s, const struct uploads *u, const char *host)
+void uploads_equip_archiver(struct setup *s, const struct arguments *args, const struct uploads *u, const char *host)
 {
     const char *place = machines_are_local(&s->machines) ? "." : LAYOUT_ARCHIVER_PLACE;
     bytes_auto_t options = read_archiver_options(s), line = {.limit = BYTES_NO_LIMIT};
@@ -161,7 +173,7 @@ void uploads_equip_archiver(struct setup *s, const struct uploads *u, const char
     layout_default_option(&options, "RAFTCTL_CA", path_of(place, LAYOUT_CA).text);
     layout_default_option(&options, "RAFTCTL_CERT", path_of(place, LAYOUT_CERTIFICATE).text);
     layout_default_option(&options, "ARCHIVE_OPTIONS", "-keep 30d -command " UPLOAD_PROGRAM);
-    warn_without_command(s, bytes_view(&options));
+    check_archiver_command(s, args, bytes_view(&options));
     set_upload_options(u, place, &options);
     put_files(s, u, LAYOUT_ARCHIVER);
     draft_put_file(s->draft, ARCHIVER_OPTIONS, bytes_view(&options));

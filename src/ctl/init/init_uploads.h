@@ -22,8 +22,10 @@ enum upload_kind uploads_kind(const struct uploads *u);
 
 /* Adds the member's files to the draft, and sets the options in *options, the text of its file. */
 void uploads_equip_member(struct setup *s, const struct uploads *u, const struct machine *m, struct bytes *options);
+/* Objects (consent.h) if the options of an equipped member name another command for its uploads. */
+void uploads_check_member_command(const struct arguments *args, const struct machine *m, struct view options);
 /* Adds the archiver's files and options to the draft, except for those that every client has. */
-void uploads_equip_archiver(struct setup *s, const struct uploads *u, const char *host);
+void uploads_equip_archiver(struct setup *s, const struct arguments *args, const struct uploads *u, const char *host);
 
 /* Returns whether the client with this name is the archiver. */
 bool uploads_is_archiver(const struct setup *s, const char *client);

@@ -51,7 +51,7 @@ void init_users_check(const struct new_user *u)
                          "for an asterisk");
     const struct permission_warning *doubt = permission_find_warning(view_of_text(u->permissions));
     if (doubt != NULL)
-        warnx("suspicious permission prefix (%s): %s", doubt->cause, doubt->remedy);
+        errx(EXIT_USAGE, "suspicious permission prefix (%s): %s", doubt->cause, doubt->remedy);
 }
 
 /* A line without a token may have its name percent-encoded. */

@@ -68,8 +68,9 @@ static bool is_etcd_snapshot(struct spool *file)
 }
 
 /* Replaces the user's file by a temporary dump, which servers of every release can restore. */
-static void convert_etcd_snapshot(struct spool *file, enum backup_use use)
+static void convert_etcd_snapshot(struct backup_file *f, enum backup_use use)
 {
+    struct spool *file = &f->spool;
     const struct path scratch = path_add(dir_temporary(), "/raftctl");
     struct progress progress = {.label = "converting", .unit = PROGRESS_BYTES};
     struct reader *in = spool_reader(file);
@@ -88,7 +89,8 @@ static void convert_etcd_snapshot(struct spool *file, enum backup_use use)
     }
     progress_end(&progress);
     exit_if_invalid(dump, file, use);
-    if (!import_info(import)->has_checksum)
+    f->lacks_checksum = !import_info(import)->has_checksum;
+    if (f->lacks_checksum)
         warnx("%s has no checksum, so corruption can go undetected; a member/snap/db also lacks the writes that were "
               "only in etcd's log",
               file->name);
@@ -130,7 +132,7 @@ void backup_file_open(struct backup_file *f, const char *path, struct view prefi
     *f = (struct backup_file){.prefix = prefix, .leases.limit = BYTES_NO_LIMIT};
     spool_open_file(&f->spool, path);
     if (is_etcd_snapshot(&f->spool))
-        convert_etcd_snapshot(&f->spool, use);
+        convert_etcd_snapshot(f, use);
     if (begins_with_pair(&f->spool))
         errx(EXIT_REFUSED, "%s contains keys but is not a backup: use raftctl import", f->spool.name);
     check(f, use);

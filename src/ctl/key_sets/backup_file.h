@@ -18,6 +18,7 @@ struct backup_file {
     uint64_t cluster, revision;
     uint64_t keys, keys_of_prefix;
     /* True if the backup has users, roles or rate limits, or enables authentication. */
+    bool lacks_checksum; /* a file of etcd; opening it has printed a warning */
     bool has_users;
     enum auth_mode auth; /* the credentials that its cluster required */
 

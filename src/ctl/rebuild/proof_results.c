@@ -71,20 +71,24 @@ static bool has_expired(const struct disproved_range *range, const struct catalo
     return true;
 }
 
-void proof_results_warn(const struct catalogue *c, struct rebuild_plan plan)
+bool proof_results_warn(const struct catalogue *c, struct rebuild_plan plan)
 {
     struct proof_results r;
+    bool has_warned = false;
 
     proof_results_load(&r, c->directory);
     for (size_t i = 0; i < r.range_count; i++) {
         const struct disproved_range *range = &r.ranges[i];
 
-        if (is_needed(range, &c->entries[plan.base].name, plan.revision))
-            warnx("warning: this backup may be wrong, because the changes between the revisions %" PRIu64
-                  " and %" PRIu64 " are disproved: -verify shows the difference",
-                  range->since, range->base.first);
+        if (!is_needed(range, &c->entries[plan.base].name, plan.revision))
+            continue;
+        has_warned = true;
+        warnx("warning: this backup may be wrong, because the changes between the revisions %" PRIu64 " and %" PRIu64
+              " are disproved: -verify shows the difference",
+              range->since, range->base.first);
     }
     proof_results_clear(&r);
+    return has_warned;
 }
 
 /* ---- the file ---- */

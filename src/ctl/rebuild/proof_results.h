@@ -43,7 +43,8 @@ void proof_results_clear(struct proof_results *r);
 void proof_results_add_range(struct proof_results *r, struct disproved_range range);
 void proof_results_remove_range(struct proof_results *r, const struct archive_name *base);
 
-/* Prints a warning for each disproved range of the archive from which `plan` needs changes. */
-void proof_results_warn(const struct catalogue *c, struct rebuild_plan plan);
+/* Prints a warning for each disproved range of the archive from which `plan` needs changes.
+ * Returns whether there is one. */
+bool proof_results_warn(const struct catalogue *c, struct rebuild_plan plan);
 
 #endif

@@ -17,6 +17,7 @@
 #include "ctl/io/output.h"
 #include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
+#include "ctl/users/rotation_use.h"
 
 /* ---- the request ---- */
 
@@ -163,6 +164,7 @@ int run_user_rotate(struct ctl *ctl)
     json_auto_t *body = body_of_operands(&ctl->args);
 
     if (ctl->args.finish || ctl->args.cancel) {
+        rotation_require_unused_token(ctl);
         json_object_set_new(body, ctl->args.finish ? "finish" : "cancel", json_true());
         json_decref(change_or_exit(ctl, body));
         return EXIT_DONE;

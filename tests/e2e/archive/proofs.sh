@@ -258,8 +258,10 @@ eventually "and ends after a while" 10 gauge_is disproved_revision 0
 end_archiver TERM
 rm clock
 matches "-verify still shows its period" '^proven disproved proven' "$(results 2>/dev/null)"
-gives 0 "warning: this backup may be wrong.* and $disproved are disproved" \
+gives 2 "warning: this backup may be wrong.* and $disproved are disproved" \
     backup -archive "$archive" -revision $((disproved - 1)) doubtful.dump
+check "and no backup is written" test ! -e doubtful.dump
+gives 0 'may be wrong.*saved' backup -archive "$archive" -revision $((disproved - 1)) doubtful.dump -force=unverified
 for sound in "$proven" "$disproved" "$(applied_of 1)"; do
     lacks "revision $sound needs no disproved change" disproved \
         stderr_of ctl backup -archive "$archive" -revision "$sound" sound.dump

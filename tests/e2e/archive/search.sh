@@ -169,7 +169,8 @@ copy
 rm "copy/${lost_file##*/}"
 gives 1 "lacks the changes after revision .*, up to revision $lost: a file is missing" \
     history -archive copy -revision "$lost"
-gives 0 '"previous_compacted":true' history -archive copy -json -prefix many/100 -diff -limit 1
+gives 2 'changes of that period are missing' history -archive copy -prefix many/100
+gives 0 '"previous_compacted":true' history -archive copy -json -prefix many/100 -diff -limit 1 -force=incomplete
 agrees -since "$lost"
 equals "a gap outside the range is not named" 0 "$(grep -c 'lacks the changes' notes)"
 
@@ -234,7 +235,7 @@ gives 2 'You need an administrator' undo -prefix app/ -to "$start" -token-file a
 gives 2 "raftctl backup -archive DIR -before $first_change before-$first_change.dump" undo -prefix app/ -to "$start"
 check "an administrator is not sent to one" test "${said/administrator/}" = "$said"
 RAFTCTL_TOKEN_FILE='' gives 0 saved backup -archive "$whole" -before "$first_change" before.dump
-gives 0 Done restore -prefix app/ before.dump -yes -token-file alice.token
+gives 0 Done restore -prefix app/ before.dump -yes -skip-ttl -token-file alice.token
 equals "these steps undo the change" $'one\ntwo' "$(ctl get app/old)"
 
 # ---- another cluster ----

@@ -76,7 +76,8 @@ gives 3 'the backups of kv3 are not listed.*no matching backup could be download
 prints_nothing "no draft is left" find . -maxdepth 1 -name 'y.dump*'
 stop 1
 RAFTCTL_SERVERS=$(at 2)
-gives 0 ' 3 keys, by kv2' backup -before 1000000 x.dump
+gives 2 'there may be a newer one.*-force=incomplete' backup -before 1000000 y.dump
+gives 0 ' 3 keys, by kv2' backup -before 1000000 x.dump -force=incomplete
 
 # ---- the HTTP API ----
 
@@ -147,5 +148,5 @@ start_saving 2
 answers GET 2 "/backups/$newer" 200 "${as_bob[@]}"
 misses user revoke bob admin
 withholds "${as_bob[@]}"
-gives 0 'kv2 is behind the newest backups' -servers "$(at 2)" backup -list
+gives 3 'kv2 is behind the newest backups.*-force=incomplete' -servers "$(at 2)" backup -list
 finish

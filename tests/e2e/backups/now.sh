@@ -86,7 +86,8 @@ check "the request is repeated after a restart" wait "$waiting"
 check "and succeeds" grep -q 'kv2: .*, uploaded' out
 
 stop 3
-gives 0 'kv2: .*, uploaded' -timeout 2s backup -now
+gives 3 'kv2: .*, uploaded.*-force=incomplete' -timeout 2s backup -now
+gives 0 'kv2: .*, uploaded' -timeout 2s backup -now -force=incomplete
 matches "and explains" 'no backup of kv3 is confirmed' "$said"
 
 start 3 -name kv3 "${options[@]}"

@@ -87,7 +87,7 @@ rm -r own own.key
 
 printf 'RAFTD_HISTORY_TIME=9d' >>raftd-cluster/alpha/raftd.env
 gives 0 '"expires":"2.*raftd-offsite check"\]\}$' init offsite "${s3[@]}" -archiver store -json
-equals "four commands remain" 4 "$(python3 -c 'import json, sys; print(len(json.load(sys.stdin)["commands"]))' <<<"$said")"
+equals "two commands remain" 2 "$(python3 -c 'import json, sys; print(len(json.load(sys.stdin)["commands"]))' <<<"$said")"
 equals "all is for the owner alone" $'600\n700' "$(find raftd-cluster -printf '%m\n' | sort -u)"
 equals "only one file has the private key" raftd-cluster/offsite.key "$(grep -rl AGE-SECRET-KEY raftd-cluster)"
 for directory in . alpha raftd-archive; do
@@ -96,12 +96,15 @@ for directory in . alpha raftd-archive; do
 done
 equals "the operator's option stays" 9d "$(option alpha/raftd.env RAFTD_HISTORY_TIME)"
 equals "the members expect the archive" 1 "$(option beta/raftd.env RAFTD_EXPECT_ARCHIVE)"
-keeps_files 0 'h=store' "${s3[@]}" -archiver store
-keeps_files 0 'h=store.*check$' s3:backups/raftd
+keeps_files 0 'sh raftd-cluster/offsite.sh' "${s3[@]}" -archiver store
+keeps_files 0 'starts the archiver.*check$' s3:backups/raftd
+matches "the script has the long commands" 'restart raftd.*h=store.*backup -now' "$(<raftd-cluster/offsite.sh)"
+keeps_files 2 'defines 2 remotes.*-force=local' s3:backups/raftd -rclone-config <(printf '[s3]\n[mine]\n')
 
 key=$(<raftd-cluster/offsite.key)
 odd='/mnt/Anne'\''s "100%" $HOME `id` \n'
-gives 0 'service.d/offsite.conf.*On store, run.*h=vault' init offsite "$odd" -archiver vault
+gives 0 'On store, run' init offsite "$odd" -archiver vault
+matches "the script has the new steps" 'service.d/offsite.conf.*h=vault' "$(<raftd-cluster/offsite.sh)"
 equals "another remote keeps the key" "$key" "$(<raftd-cluster/offsite.key)"
 equals "the remote is saved as typed" "$odd" "$(<raftd-cluster/offsite.remote)"
 equals "systemd gets it as text" 'ReadWritePaths="-/mnt/Anne'\''s \"100%%\" $HOME `id` \\n"' "$(tail -n 1 raftd-cluster/beta/offsite.conf)"
@@ -114,7 +117,8 @@ gives 0 'h=vault' init remove alpha
 equals "the archiver has the current members" "$(<raftd-cluster/servers)" "$(option raftd-archive/archive.env RAFTCTL_SERVERS)"
 gives 0 'h=vault.*restart raftd-archive' init renew raftd-archive
 echo RAFTD_BACKUP_COMMAND=/etc/raftd/upload >>raftd-cluster/beta/raftd.env
-keeps_files 0 'beta/raftd.env keeps its own RAFTD_BACKUP_COMMAND' "$odd"
+keeps_files 2 'beta/raftd.env keeps its own RAFTD_BACKUP_COMMAND' "$odd"
+gives 0 '^Wrote' init offsite "$odd" -force=incomplete
 
 # ---- members on this machine ----
 
@@ -131,7 +135,9 @@ type_printed() {
         check "${command%%$'\n'*}" type_command "${command% && raftctl status}"
     done 3< <(sed -n 's/^    //p' "$1" | sed '/\\$/!s/$/\x00/' | sed -z 's/^\n//')
     pids=()
-    for pid in $(jobs -pr); do pids[$pid]=$pid; done
+    for pid in $(jobs -pr) $(grep -shom 1 '[0-9]\+' "$local_dir"/{*/data/lock,raftd-archive/pid}); do
+        is_gone "$pid" || pids[$pid]=$pid
+    done
 }
 
 has_copies() { # DIRECTORY
@@ -151,7 +157,8 @@ for remote in "$PWD/Anne's \"100%\" \$HOME" "$PWD/second"; do
     eventually "the members and the archiver upload" 30 has_copies "$remote"
     equals "four processes run" 4 ${#pids[@]}
 done
-archiver=$(<"$local_dir/raftd-archive/pid")
-unset "pids[$archiver]"
-helpers+=("$archiver")
+# The script has started them, so this shell cannot wait for them.
+kill "${pids[@]}"
+for pid in "${pids[@]}"; do eventually "process $pid ends" 20 is_gone "$pid"; done
+pids=()
 finish

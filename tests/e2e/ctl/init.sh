@@ -98,7 +98,7 @@ gives 0 Wrote init client -dir "$PWD/absolute" web read
 for name in admin web; do
     equals "also after an absolute -dir" "$PWD/absolute/$name/ca.pem" "$(cd / && ca_in sh "$OLDPWD/absolute/$name")"
 done
-gives 0 'quotation marks are part of the keys.*Wrote' init client -dir absolute quoted 'read:"a/"'
+refuses 64 'quotation marks are part of the keys' client -dir absolute quoted 'read:"a/"'
 rm -r absolute
 mv second/admin moved
 for shell in bash zsh; do
@@ -178,7 +178,9 @@ rm -r raftd-cluster/gamma
 echo RAFTD_REJOIN=1 >>raftd-cluster/alpha/raftd.env
 expected=$(sed s/gamma/delta/ raftd-cluster/alpha/raftd.env)
 sed -i /^RAFTD_CLUSTER/d raftd-cluster/beta/raftd.env
-gives 0 'beta/raftd.env has no line.*for h in alpha beta; do ssh .*sed -i.*for h in delta; do' init add delta
+refuses 2 'beta/raftd.env has no line.*-force=incomplete' add delta
+gives 0 'for h in alpha beta; do ssh .*sed -i.*for h in delta; do' init add delta -force=incomplete
+echo RAFTD_CLUSTER= >>raftd-cluster/beta/raftd.env
 equals "another member gets the new list, and keeps its other options" "$expected" "$(<raftd-cluster/alpha/raftd.env)"
 equals "a machine without a directory has left" https://alpha:4001,https://beta:4001,https://delta:4001 \
     "$(<raftd-cluster/web/servers)"
@@ -194,6 +196,19 @@ check "another member is not renewed" cmp alpha.pem raftd-cluster/alpha/cert.pem
 gives 0 'for h in alpha beta delta; do' init renew
 differs "until all are, with new keys" "$(openssl pkey -in alpha.pem)" "$(openssl pkey -in raftd-cluster/alpha/cert.pem)"
 check "the old file is kept" cmp alpha.pem raftd-cluster/replaced/*/alpha/cert.pem
+
+ctl init client guest -ttl 7d >/dev/null
+ctl init client visitor -ttl 1s >/dev/null
+has_expired() {
+    ! openssl x509 -in raftd-cluster/visitor/cert.pem -checkend 0 >/dev/null
+}
+eventually "a temporary certificate expires" 10 has_expired
+refuses 2 'certificate of visitor was valid for only [12]s, and has expired.*-force=expired' renew
+gives 0 'guest is again valid for only 7d' init renew -force=expired
+check "a temporary certificate keeps its lifetime" lasts_days guest 7
+ctl init renew guest >/dev/null
+check "unless it is named" lasts_days guest 365
+rm -r raftd-cluster/{guest,visitor}
 
 refuses 64 '"gamma": raftd-cluster/servers lists no such machine' remove beta gamma
 refuses 64 'lists no such machine' remove web

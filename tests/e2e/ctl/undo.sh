@@ -63,6 +63,7 @@ gives 0 'created web/a$' history -b "$then" -prefix web/a
 # ---- the changes of one user ----
 
 gives 2 'no key begins with /web/, either now or at that revision' undo -prefix /web/ -to "$then"
+gives 1 '-to is in the future' undo -prefix web/ -to 2099-01-01 -yes
 gives 64 'needs its own -prefix' undo -prefix web/ secret -to "$then"
 gives 64 'specify the time or revision' undo -by web
 gives 64 'the value is empty' undo -by '' -to "$then"
@@ -139,7 +140,8 @@ set_key mark floor
 ctl compact "$revision" -yes >/dev/null
 gives 2 'restore -prefix web/ .*restore -prefix secret ' undo -prefix web/ -prefix secret -to "$then" -yes
 gives 2 'does not record who changed a key.*restore -prefix' undo -by web -to "$then" -yes
-gives 0 "^REVISION[A-Z ]*. +$revision [0-9:. -]+alice [0-9a-f:. ]+changed mark.raftctl: the history begins with revision $revision " \
+gives 0 'the history begins' history -since 1 -force=incomplete
+gives 2 "^REVISION[A-Z ]*. +$revision [0-9:. -]+alice [0-9a-f:. ]+changed mark.raftctl: the history begins with revision $revision " \
     history -since 1
 gives 2 'has been compacted' history -until "$then"
 for n in 1 2 3; do stop $n; done

@@ -188,10 +188,12 @@ gives 0 '^1$' -token-file old.token get app/a
 gives 0 '^1$' -token-file web.new get app/a
 matches "the list shows that it is under way" '^web store 2 tokens' "$(row web)"
 gives 2 'two tokens already.*-finish, or -cancel' user rotate web
-gives 0 '^$' user rotate -cancel web
+gives 0 '^$' user rotate -cancel web -force=in-use
 gives 2 'valid token.*the token that was sent matches no user' -token-file web.new get app/a
 gives 0 '^\{"name":"web","checked":true,"tokens":2\}' user rotate web -json -out newer.token
-type_example user-rotate '2!d'
+gives 2 'old token of web was used [0-9]+s ago.*wait 5m, or add -force=in-use' user rotate -finish web
+gives 0 '^1$' -token-file old.token get app/a
+type_example user-rotate '2!d; s/$/ -force=in-use/'
 for n in 1 2 3; do
     gives 2 'valid token' -servers "$(at $n)" -token-file old.token get app/a
     gives 0 '^1$' -servers "$(at $n)" -token-file newer.token get app/a
@@ -206,7 +208,8 @@ ctl user add app read -out app.1
 ctl user rotate app -out app.2 2>/dev/null
 gives 0 '^1$' -servers "$(at 3)" -token-file app.2 get app/a
 gives 0 'old token of app has not been seen since the members started$' user list
-ctl user rotate -finish app
+gives 2 'new token of app was used' user rotate -cancel app
+gives 0 '^$' user rotate -finish app
 ctl user rotate app -out app.3 2>/dev/null
 gives 0 'old token of app was last used [0-9ms]+ ago$' user list
 in_background idle -servers "$(at 3)" -token-file app.2 watch none/
@@ -236,7 +239,7 @@ for name in piped watched; do eventually "the watch has begun" 20 grep -q job/1 
 ctl user rotate job -out job.new 2>/dev/null
 cp job.new job.token
 head -c 30 job.new >half.token
-gives 0 '^$' user rotate -finish job
+gives 0 '^$' user rotate -finish job -force=in-use
 ctl put job/2 x
 sleep 1 # the watch finds half a token
 cp job.new half.token
@@ -276,8 +279,8 @@ for command in 'remove ops' 'revoke ops admin'; do
     gives 2 'no administrator would be left' user $command -force
 done
 gives 0 '' user rotate ops -out lost.token
-gives 2 'would lock you out.*new token' user rotate -finish ops
-gives 2 'would lock you out.*old token' user rotate -cancel ops -token-file lost.token
+gives 2 'would lock you out.*new token' user rotate -finish ops -force=in-use
+gives 2 'would lock you out.*old token' user rotate -cancel ops -token-file lost.token -force=in-use
 gives 0 '^$' user rotate -cancel ops
 
 # ---- one whom the file hides cannot log in ----

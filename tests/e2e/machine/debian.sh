@@ -161,8 +161,8 @@ set_up_archiver_by_hand() {
 # type_its_output: of raftctl init offsite. One command restarts all members.
 type_its_output() {
     printf '%s\n' "$typed" >offsite.out
-    equals "four more commands are printed" 4 "$(count_printed offsite.out)"
-    equals "the last one is the check" "    raftd-offsite check" "$(grep '^    ' offsite.out | tail -n 1)"
+    equals "two more commands are printed" 2 "$(count_printed offsite.out)"
+    matches "the last one is the check" " raftd-offsite check$" "$(grep '^    ' offsite.out | tail -n 1)"
     type_printed offsite.out
 }
 

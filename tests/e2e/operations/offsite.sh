@@ -17,10 +17,10 @@ processes() {
 
 # is_stopped_by WHAT EXTENDED-REGEX: the loop fails with that output, and restarts no member.
 is_stopped_by() {
-    local before loop
+    local before
     before=$(processes 2>/dev/null)
-    loop=$(sed -n '/^    (\. /,/done)$/p' offsite.out | sed "s/-timeout 1m/-timeout ${slow}s/")
-    sh -c "$loop" >typed.out 2>&1 </dev/null
+    sed "s/-timeout 1m/-timeout ${slow}s/" raftd-cluster/offsite.sh >impatient.sh
+    sh impatient.sh >typed.out 2>&1 </dev/null
     differs "the loop fails at $1" 0 $?
     matches "and says so" "$2" "$(<typed.out)"
     equals "and restarts no member" "$before" "$(processes 2>/dev/null)"
@@ -62,7 +62,7 @@ ssh root@alpha 'echo OFFSITE_REMOTE=s3:stale >>/etc/default/raftd'
 is_stopped_by "a setting that would override the destination" 'OFFSITE_REMOTE=s3:stale.Move these lines'
 ssh root@alpha 'sed -i s/^OFFSITE_REMOTE.*/RAFTD_BACKUP_KEEP=48/ /etc/default/raftd'
 ssh root@alpha 'echo RAFTD_HISTORY_TIME=9d >>/etc/raftd/raftd.env'
-is_stopped_by "a setting that only the machine has" '^RAFTD_HISTORY_TIME=9d.Only alpha has'
+is_stopped_by "a setting that only the machine has" ':.RAFTD_HISTORY_TIME=9d.Only alpha has'
 printf '%s\r\n' RAFTD_HISTORY_TIME=9d | tee -a raftd-cluster/*/raftd.env >/dev/null
 check "gamma stops" ssh root@gamma systemctl stop raftd
 is_stopped_by "a voter that is down" 'RAFTD_BACKUP_KEEP=48.Move these lines.*alpha cannot stop: gamma'
@@ -70,9 +70,9 @@ sed -i 's/\r$//' raftd-cluster/*/raftd.env # unlike systemd, its stand-in would 
 check "gamma starts" ssh root@gamma systemctl start raftd
 await_cluster "all are ready"
 
-# ---- five commands ----
+# ---- three commands ----
 
-equals "four commands are printed" 4 "$(count_printed offsite.out)"
+equals "two commands are printed" 2 "$(count_printed offsite.out)"
 type_printed offsite.out
 all_upload raftd
 greps_nothing "no machine has the private key" -rl AGE-SECRET-KEY-1 "$machines"/{alpha,beta,gamma,epsilon}/{etc,root}
