@@ -11,6 +11,7 @@ enum exit_status {
     EXIT_UNKNOWN = 4,      /* the write may have been applied, or may be applied later */
     EXIT_USAGE = 64,       /* EX_USAGE of sysexits.h */
     EXIT_LOCAL_ERROR = 74, /* EX_IOERR: a local file, standard input or standard output failed */
+    EXIT_LOCK_LOST = 75,   /* EX_TEMPFAIL: the lock did not last as long as the user's command */
     EXIT_NO_COMMAND = 127, /* as in a shell: the user's command could not be started */
     /* As in a shell: the status is 128 plus the number of the signal that ended the user's
      * command. */

@@ -45,6 +45,7 @@ struct lock {
     uint64_t tenth_ms;   /* of the time to live */
     uint64_t etag;       /* of the key when it was last read; 0: there was no key */
     uint64_t renewed_ms; /* when the last renewal that succeeded was sent */
+    bool is_lost;
     bool is_fair;
     struct lock_ticket ticket; /* used only if `is_fair` */
 };
@@ -189,7 +190,7 @@ static void acquire(struct lock *lock)
 
 /* ---- holding it ---- */
 
-/* The condition keeps the request from touching the key of a later holder. */
+/* The condition keeps the request from touching the key of a later holder. NULL means GET. */
 static enum outcome ask_as_holder(struct lock *lock, const char *method, uint64_t deadline_ms)
 {
     uint64_t attempt_ms = tenths_ms(lock, ATTEMPT_TENTHS);
@@ -203,42 +204,64 @@ static enum outcome ask_as_holder(struct lock *lock, const char *method, uint64_
     return ask(lock, &r);
 }
 
-static bool renew(struct lock *lock, uint64_t deadline_ms)
+static enum outcome renew(struct lock *lock, uint64_t deadline_ms)
 {
-    uint64_t sent_ms = clock_now_ms();
+    const uint64_t sent_ms = clock_now_ms();
+    const enum outcome outcome = ask_as_holder(lock, "PATCH", deadline_ms);
 
-    if (ask_as_holder(lock, "PATCH", deadline_ms) != OUTCOME_DONE)
-        return false;
-    lock->renewed_ms = sent_ms;
-    return true;
+    if (outcome == OUTCOME_DONE)
+        lock->renewed_ms = sent_ms;
+    return outcome;
 }
 
 /* Taking the lock may have used up any part of its time, so the job begins with a renewal. */
 static bool renew_before_start(struct lock *lock)
 {
-    if (!renew(lock, clock_now_ms() + tenths_ms(lock, FIRST_GIVE_UP_AT)))
+    if (renew(lock, clock_now_ms() + tenths_ms(lock, FIRST_GIVE_UP_AT)) != OUTCOME_DONE)
         return false;
     return clock_now_ms() <= time_of(lock, LATEST_START_AT);
 }
 
-static void tell_job_of_loss(const struct lock *lock, struct process_tree *family)
+static void note_loss(struct lock *lock, const char *why)
 {
-    process_tree_signal(family, SIGTERM);
-    warnx("%s is lost: %s", lock->key, lock->client->response.why.text);
+    if (!lock->is_lost)
+        warnx("%s is lost: %s", lock->key, why);
+    lock->is_lost = true;
 }
 
-/* Renews the lock, and tells the guard when to kill the job. False: the lock is lost. */
-static bool keep(struct lock *lock, struct process_tree *family, const struct lock_guard *guard)
+/* From that moment on, the guard may have killed the job. */
+static void check_in_time(struct lock *lock, uint64_t kill_at_ms)
 {
-    if (renew(lock, time_of(lock, GIVE_UP_AT))) {
-        if (!lock_guard_set(guard, time_of(lock, KILL_AT)))
-            tell_job_of_loss(lock, family);
-        return true;
-    }
-    uint64_t end_of_grace_ms = clock_now_ms() + tenths_ms(lock, GRACE_TENTHS);
-    lock_guard_set(guard, MIN(end_of_grace_ms, time_of(lock, KILL_AT)));
-    tell_job_of_loss(lock, family);
-    return false;
+    if (clock_now_ms() >= kill_at_ms)
+        note_loss(lock, "raftctl was paused for too long to renew it; use a longer -ttl");
+}
+
+/* The job's status remains for waitpid. */
+static bool has_exited(pid_t job)
+{
+    siginfo_t info = {};
+
+    return waitid(P_PID, (id_t)job, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid == job;
+}
+
+/* Renews the lock, and tells the guard when to kill the job. Stops the job if the lock is lost. */
+static void keep(struct lock *lock, struct process_tree *family, const struct lock_guard *guard)
+{
+    const uint64_t kill_at_ms = time_of(lock, KILL_AT);
+    const enum outcome outcome = renew(lock, time_of(lock, GIVE_UP_AT));
+
+    if (outcome == OUTCOME_DONE && !lock_guard_set(guard, time_of(lock, KILL_AT)))
+        note_loss(lock, "its guard cannot be told of the renewal");
+    check_in_time(lock, kill_at_ms);
+    if (outcome != OUTCOME_UNMET && has_exited(family->job)) /* it has not needed this renewal */
+        return;
+    if (outcome != OUTCOME_DONE)
+        note_loss(lock, lock->client->response.why.text);
+    if (!lock->is_lost)
+        return;
+    const uint64_t end_of_grace_ms = clock_now_ms() + tenths_ms(lock, GRACE_TENTHS);
+    lock_guard_set(guard, MIN(end_of_grace_ms, kill_at_ms));
+    process_tree_signal(family, SIGTERM);
 }
 
 /* Waits until `until_ms` or for one signal. SIGCHLD ends the wait; any other is for the job. */
@@ -258,33 +281,36 @@ static void pass_on_signal(struct process_tree *family, uint64_t until_ms)
 /* Keeps the lock and passes signals on until the job has ended. Returns the job's exit status. */
 static int supervise(struct lock *lock, struct process_tree *family, const struct lock_guard *guard)
 {
-    bool is_held = true;
     int status = 0;
 
     while (waitpid(family->job, &status, WNOHANG) == 0) {
-        if (!is_held) {
+        if (lock->is_lost) {
             pass_on_signal(family, clock_now_ms() + tenths_ms(lock, GRACE_TENTHS));
             continue;
         }
         pass_on_signal(family, time_of(lock, RENEW_AT));
         if (clock_now_ms() >= time_of(lock, RENEW_AT))
-            is_held = keep(lock, family, guard);
+            keep(lock, family, guard);
     }
+    check_in_time(lock, time_of(lock, KILL_AT));
     return job_exit_status(status);
 }
 
-/* A failure does not change the exit status: scripts rely on getting the job's. */
+/* The deletion cannot show a loss: if its response is lost, the retry finds the key gone too. So a
+ * read comes first. If the cluster does not answer that, the lock counts as held, because the job
+ * has ended before the key could expire, and a failure would make a script repeat the job. */
 static void release(struct lock *lock)
 {
     const struct client *client = lock->client;
-    uint64_t patience_ms = MIN(client->options.timeout_ms, tenths_ms(lock, EXPIRES_AT));
-    const enum outcome outcome = ask_as_holder(lock, "DELETE", clock_now_ms() + patience_ms);
+    const uint64_t deadline_ms = clock_now_ms() + MIN(client->options.timeout_ms, tenths_ms(lock, EXPIRES_AT));
+    enum outcome outcome = ask_as_holder(lock, NULL, deadline_ms);
 
+    if (outcome == OUTCOME_UNMET)
+        note_loss(lock, "its key was deleted or overwritten");
     if (outcome == OUTCOME_DONE)
-        return;
-    if (outcome == OUTCOME_UNMET) /* the key is gone, or belongs to another holder */
-        return;
-    warnx("%s remains locked until it expires: %s", lock->key, client->response.why.text);
+        outcome = ask_as_holder(lock, "DELETE", deadline_ms);
+    if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
+        warnx("%s remains locked until it expires: %s", lock->key, client->response.why.text);
 }
 
 /* A signal must not end raftctl while it has the lock: pass_on_signal takes it for the job. */
@@ -322,6 +348,10 @@ int run_lock(struct ctl *ctl)
     if (has_ended)
         release(&lock);
     else
-        warnx("%s remains locked until it expires: a process of the command has not exited", lock.key);
-    return status;
+        note_loss(&lock, "it will expire although a process of the command has not exited");
+    if (!lock.is_lost)
+        return status;
+    warnx("%s ended with status %d, but may have been interrupted or have run without the lock: check its work",
+          ctl->args.command[0], status);
+    return EXIT_LOCK_LOST;
 }

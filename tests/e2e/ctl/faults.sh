@@ -27,7 +27,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
             print(self.command, self.path, file=relayed)
         if fault == "slow" and self.command == "PUT":
             time.sleep(4)
-        if fault == "drop":
+        if fault == "drop" or fault == f"drop {self.command}":
             self.close_connection = True
             return
         if fault.startswith("tunnel"):
@@ -93,6 +93,14 @@ echo tunnel to a follower >fault
 gives 3 'state is unknown: there is a leader' -servers "$(at 8)" status
 echo slow >fault
 gives 0 '^ran$' "${relayed[@]}" lock slow -ttl 1h -timeout 4 -- echo ran
+echo drop DELETE >fault # the retry finds the key gone, which is no loss
+gives 0 '^ran$' "${relayed[@]}" lock retried -ttl 1h -- echo ran
+check "the release has passed the relay" grep -q '^DELETE /db/lock/retried' relayed
+gives 75 'lock/retried is lost' "${relayed[@]}" lock retried -ttl 1h -- "$raftctl" del lock/retried
+gives 0 '^[^;]*lock/cut remains locked[^;]*$' -servers "$(at 8)" -timeout $((slow / 2)) lock cut -ttl 1h -- sh -c 'echo drop >fault'
+: >fault # this command ends during a renewal that fails
+gives 0 'lock/late remains locked' -servers "$(at 8)" lock late -ttl $slow -- sh -c \
+    'echo drop >fault; until [ "$(grep -c "^PATCH /db/lock/late" relayed)" -gt 1 ]; do sleep 0.05; done'
 echo full >fault
 gives 3 '^raftctl: ' "${relayed[@]}" put key value
 echo older >all.dump
@@ -113,17 +121,23 @@ hold() {
     child=$(cat "$1")
 }
 
-hold deleted $slow
+hold deleted $slow 'trap "exit 0" TERM'
 gives 3 "^raftctl: lock/deleted is held by .*, process $job," lock deleted -timeout $((slow + 2)) -- echo ran
 ctl del lock/deleted
-ends "a command is ended when its lock is deleted" 143
+ends "a command is ended when its lock is deleted, and its status 0 does not count" 75
 check "with a message" grep -q 'lock/deleted is lost' deleted.log
 eventually "and with its child" 5 is_gone "$child"
 
 hold deaf $slow 'trap "" TERM'
 ctl put lock/deaf other
-ends "one that ignores SIGTERM is killed" 137
+ends "one that ignores SIGTERM is killed" 75
+check "and its own status is reported" grep -q 'sh ended with status 137' deaf.log
 gives 0 '^other$' get lock/deaf
+
+# No renewal is due, so these losses show only at the release.
+gives 75 'lock/unseen is lost.*status 0' lock unseen -ttl 1h -fair -- "$raftctl" del lock/unseen
+gives 75 'lock/unseen is lost.*status 7' lock unseen -ttl 1h -- sh -c '"$0" put lock/unseen other; exit 7' "$raftctl"
+gives 0 '^other$' get lock/unseen
 
 hold signalled 600 'trap "exit 9" TERM'
 kill -TERM "$job"
@@ -182,7 +196,7 @@ kill -STOP "$job"
 gives 0 '^$' lock stopped -- true
 check "that of a stopped raftctl ends before the next holder" is_gone "$child"
 kill -CONT "$job"
-ends "which raftctl learns" 137
+ends "which raftctl learns" 75
 
 # ---- a member hangs; the leader is killed ----
 
@@ -220,7 +234,7 @@ gives 3 'after this' members remove "kv$second" -force </dev/null
 # ---- no majority ----
 
 kill9 "$second"
-ends "a lock is lost without a majority" 143
+ends "a lock is lost without a majority" 75
 gives 3 "nothing can be written: no majority.*kv$second for [0-9]+ s.*raftd recover" status
 echo "$said"
 in_background read get never -timeout 8
