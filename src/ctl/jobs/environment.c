@@ -90,27 +90,12 @@ static struct view without_newline(struct view value)
     return value;
 }
 
-/* -force skips a key with a colon or a list index, as it did in the releases that rejected them, so
- * that programs keep their environment. */
-static const char *name_error_of(struct view path, const struct arguments *args)
-{
-    const char *error = variable_name_error(path, args->separator);
-
-    if (error != NULL)
-        return error;
-    if (args->forced.is_bare && memchr(path.data, ':', path.size) != NULL)
-        return "a colon is accepted only without -force; a slash gives the same name";
-    if (args->forced.is_bare && memchr(path.data, '[', path.size) != NULL)
-        return "a list index is accepted only without -force; /0 gives the same name as [0]";
-    return NULL;
-}
-
 static void set_from_key(struct variable *v, const struct record *r, size_t prefix_size, const struct arguments *args)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
     const struct view path = view_of(r->key.data + prefix_size, r->key.size - prefix_size);
     const struct view value = without_newline(r->value);
-    const char *name_error = name_error_of(path, args);
+    const char *name_error = variable_name_error(path, args->separator);
 
     key_encode(&text, r->key);
     v->key = take_text(&text);
@@ -161,14 +146,13 @@ static enum outcome add_prefix(struct variables *all, struct ctl *ctl, int sourc
 
     if (outcome == OUTCOME_DONE) {
         const size_t count_before = all->count;
-        const bool may_be_empty = ctl->args.is_prefix_optional[source] || ctl->args.forced.is_bare ||
-                                  ctl->args.forced.is_named[PROBLEM_EMPTY];
         struct record r;
 
         while (listing_next(&listing, &r))
             if (!listing_is_directory_marker(&r))
                 set_from_key(add_variable(all, source), &r, prefix.decoded_size, &ctl->args);
-        if (all->count == count_before && !may_be_empty)
+        const bool lacks_keys = all->count == count_before && !ctl->args.is_prefix_optional[source];
+        if (lacks_keys && !consent_is_forced(&ctl->args, PROBLEM_EMPTY))
             errx(EXIT_UNMET, "no key begins with %s: check the prefix, or allow this with -optional-prefix",
                  prefix.encoded);
         listing_close(&listing);
@@ -287,13 +271,12 @@ struct bytes environment_read(struct ctl *ctl)
         qsort(all.items, all.count, sizeof *all.items, compare_variables);
     reject_duplicates(&all);
     const size_t unusable = remove_unusable(&all);
-    if (unusable > 0 && !consent_is_forced(&ctl->args, PROBLEM_UNUSABLE))
-        errx(EXIT_REFUSED,
-             "%s cannot be used; -force skips such keys, but also accepts an empty prefix, and skips names "
-             "with a colon or a list index",
-             output_keys(unusable).text);
-    if (unusable > 0)
+    if (unusable > 0) {
+        consent_object_unless_forced(&ctl->args, PROBLEM_UNUSABLE, "%s cannot be used: correct such keys",
+                                     output_keys(unusable).text);
+        consent_exit_if_objected();
         warnx("skipping %s because of -force", output_keys(unusable).text);
+    }
     const size_t count = merge(&all, &environment);
     clear_variables(&all);
     check_size(environment.size + count * sizeof(char *), ctl->args.command);

@@ -166,7 +166,7 @@ static void check_prefix(const struct arguments *args, const char *text)
         errx(EXIT_USAGE, "a prefix is empty, and would match all keys");
     if (operand_ends_within_word(&prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE,
-             "with this prefix the key %sx sets the variable X: did you mean -prefix %s/? If not, add -force",
+             "with this prefix the key %sx sets the variable X: did you mean -prefix %s/? If not, add -force=prefix",
              prefix.encoded, prefix.encoded);
     operand_clear(&prefix);
 }

@@ -32,6 +32,10 @@ gives 64 'did you mean -prefix pro/' run -prefix app/ -prefix pro -- true
 gives 0 '^db2$' run -prefix prod/db_ -- printenv HOST
 gives 2 'trailing slash' run -prefix app -force -- true # accepts the prefix, but not the loss of keys
 gives 0 'trailing slash' run -prefix app -force=prefix,unusable -- true
+gives 1 'no key begins with none/' run -prefix none/ -force=prefix,unusable -- true
+gives 1 'no key begins with none:' run -prefix none -force -- true
+gives 0 '^$' run -prefix none -force=prefix,empty -- true
+gives 64 'add -force=prefix' run -prefix none -force=empty,unusable -- true
 gives 0 '^db1$' run -prefix app/ -optional-prefix none/ -- printenv DB_HOST
 gives 0 '^db2$' run -prefix app/ -optional-prefix prod/ -- printenv DB_HOST
 gives 0 '^db1$' run -optional-prefix prod/ -prefix app/ -- printenv DB_HOST
@@ -51,6 +55,8 @@ gives 2 '/1st .*/db-host and.*/db.host and.*/db/host and.*-allow JAVA_OPTS.*-all
     run -prefix mixed/ -- true
 JAVA_OPTS=inherited gives 0 $'/1st .*skipping 6 keys.*\nvalue\ndb1\ninherited$' \
     run -prefix app/ -prefix mixed/ -force -- printenv GOOD DB_HOST JAVA_OPTS
+gives 2 'add -force=unusable.*here -force=empty' run -prefix none/ -prefix mixed/ -force -- true
+gives 2 'add -force=unusable' run -prefix mixed/ -force=empty,prefix -- true
 for name in 1st db-host db.host; do ctl del mixed/$name; done
 gives 2 'TMPDIR.*1 key cannot' run -prefix mixed/ -allow JAVA_OPTS -- true
 gives 0 $'^value\nvalue$' run -prefix mixed/ -allow java-opts -allow TMPDIR -- printenv JAVA_OPTS TMPDIR
@@ -62,16 +68,16 @@ gives 64 'characters' run -prefix case/ -separator = -- true
 ctl put net/Jwt:Key colon
 gives 0 '^colon$' run -prefix net/ -separator __ -keep-case -- printenv Jwt__Key
 gives 2 'colon requires.*-separator __' run -prefix net/ -- true
-JWT__KEY=inherited gives 0 $'only without -force.*\ninherited$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
+JWT__KEY=inherited gives 0 '^colon$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
 ctl put net/Jwt/Key slash
 ctl put net/LD:PRELOAD value
 gives 2 'both set JWT_KEY.*-allow LD_PRELOAD' run -prefix net/ -separator _ -- true
-gives 0 $'\nslash$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
+JWT__KEY=inherited gives 0 $'both set JWT__KEY.*\ninherited$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
 gives 0 '^Done' import -prefix spring/properties/ -format properties - \
     <<<$'v.origins[0]=a\nv.origins[10]=b\nv.routes[0].uri=c\nv.grid[1][2]=d'
 gives 0 $'^a\nb\nc\nd$' run -prefix spring/properties/ -- printenv V_ORIGINS_0 V_ORIGINS_10 V_ROUTES_0_URI V_GRID_1_2
 gives 0 '^d$' run -prefix spring/properties/ -separator __ -keep-case -- printenv v.grid__1__2
-V_GRID_1_2=inherited gives 0 $'only without -force.*\ninherited$' run -prefix spring/properties/ -force -- printenv V_GRID_1_2
+V_GRID_1_2=inherited gives 0 '^d$' run -prefix spring/properties/ -force -- printenv V_GRID_1_2
 gives 0 '^Done' import -prefix spring/yaml/ -format yaml - <<<'v: {origins: [y]}'
 gives 0 '^y$' run -prefix spring/properties/ -prefix spring/yaml/ -- printenv V_ORIGINS_0
 ctl put case/http_proxy value
