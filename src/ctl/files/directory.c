@@ -34,6 +34,11 @@
 #define MANIFEST_DIGITS 16
 #define ACL_ATTRIBUTE   "system.posix_acl_access"
 
+struct directory_level {
+    int fd;
+    char part[NAME_MAX + 1];
+};
+
 /* ---- names ---- */
 
 struct operand directory_parse_prefix(const struct arguments *args)
@@ -230,6 +235,7 @@ void directory_open(struct directory *f, const char *path, struct directory_filt
     *f = (struct directory){.path = path,
                             .filter = filter,
                             .subdirectories = json_object(),
+                            .levels = xcalloc(DIRECTORY_DEPTH_MAX, sizeof *f->levels),
                             .formatted_path.limit = BYTES_NO_LIMIT,
                             .last_written.limit = BYTES_NO_LIMIT,
                             .alias.limit = BYTES_NO_LIMIT};
@@ -241,8 +247,16 @@ void directory_open(struct directory *f, const char *path, struct directory_filt
         qsort(f->entries, f->count, sizeof *f->entries, compare_entries);
 }
 
+static void close_levels_from(struct directory *f, size_t depth)
+{
+    while (f->level_count > depth)
+        close(f->levels[--f->level_count].fd);
+}
+
 void directory_close(struct directory *f)
 {
+    close_levels_from(f, 0);
+    free(f->levels);
     for (size_t i = 0; i < f->count; i++)
         free(f->entries[i].name);
     free(f->entries);
@@ -264,35 +278,52 @@ struct place {
     struct view reached;     /* ... and the name up to its end */
 };
 
-static void enter_part(struct place *p, enum missing_directories missing)
+static void enter_part(struct directory *f, struct place *p, size_t depth, enum missing_directories missing)
 {
-    int fd = openat(p->fd, p->part, OPEN_DIRECTORY);
+    CHECK(depth < DIRECTORY_DEPTH_MAX);
+    struct directory_level *level = &f->levels[depth];
 
-    if (fd < 0 && errno == ENOENT && missing == ARE_MADE && mkdirat(p->fd, p->part, S_IRWXU) == 0)
-        fd = openat(p->fd, p->part, OPEN_DIRECTORY);
+    if (depth < f->level_count && strcmp(level->part, p->part) == 0) {
+        p->fd = level->fd;
+        return;
+    }
+    close_levels_from(f, depth);
+    level->fd = openat(p->fd, p->part, OPEN_DIRECTORY);
+    if (level->fd < 0 && errno == ENOENT && missing == ARE_MADE && mkdirat(p->fd, p->part, S_IRWXU) == 0)
+        level->fd = openat(p->fd, p->part, OPEN_DIRECTORY);
     p->cause = errno;
-    close(p->fd);
-    p->fd = fd;
+    p->fd = level->fd;
+    if (p->fd < 0)
+        return;
+    memcpy(level->part, p->part, sizeof level->part);
+    f->level_count++;
 }
 
-/* The caller closes the descriptor. */
+/* The descriptor is valid until the next call. `name` itself is not open, so it may be removed. */
 static struct place find_place(struct directory *f, struct view name, enum missing_directories missing)
 {
-    struct place p = {.fd = fcntl(f->fd, F_DUPFD_CLOEXEC, 0)};
+    struct place p = {.fd = f->fd};
     struct view rest = name;
 
-    CHECK(directory_name_error(name) == NULL);
-    if (p.fd < 0)
-        fail(f, name);
-    while (p.fd >= 0 && rest.size > 0) {
+    for (size_t depth = 0; p.fd >= 0; depth++) {
         const struct view part = text_cut(&rest, '/');
 
+        CHECK(part_fault(part) == NULL);
         CHECK(text_copy(p.part, sizeof p.part, part) == 0);
         p.reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
-        if (rest.size > 0)
-            enter_part(&p, missing);
+        if (rest.size == 0) {
+            close_levels_from(f, depth);
+            break;
+        }
+        enter_part(f, &p, depth, missing);
     }
     return p;
+}
+
+/* False: there is no such entry. */
+static bool stat_place(const struct place *p, struct stat *about)
+{
+    return p->fd >= 0 && fstatat(p->fd, p->part, about, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 [[noreturn]]
@@ -314,8 +345,7 @@ struct view directory_find_obstacle(struct directory *f, struct view name)
         return p.reached;
     if (p.fd < 0)
         fail_on_the_way(f, &p);
-    const bool is_taken = fstatat(p.fd, p.part, &about, AT_SYMLINK_NOFOLLOW) == 0 && !S_ISREG(about.st_mode);
-    close(p.fd);
+    const bool is_taken = stat_place(&p, &about) && !S_ISREG(about.st_mode);
     return is_taken ? name : none;
 }
 
@@ -383,7 +413,7 @@ static bool is_same_inode(const struct place *p, const char *part)
 {
     struct stat own, other;
 
-    if (fstatat(p->fd, p->part, &own, AT_SYMLINK_NOFOLLOW) != 0)
+    if (!stat_place(p, &own))
         return false;
     if (fstatat(p->fd, part, &other, AT_SYMLINK_NOFOLLOW) != 0)
         return false;
@@ -440,27 +470,21 @@ static bool find_other_spelling(struct directory *f, const struct place *p)
 }
 
 /* Only the file system knows its rules for case, Unicode normalisation and trailing dots. */
-static bool is_alias(struct directory *f, struct view name)
-{
-    const struct place p = find_place(f, name, ARE_AN_ERROR);
-    struct stat about;
-
-    if (p.fd < 0)
-        return false;
-    const bool result = fstatat(p.fd, p.part, &about, AT_SYMLINK_NOFOLLOW) == 0 && find_other_spelling(f, &p);
-    close(p.fd);
-    return result;
-}
-
 struct view directory_find_alias(struct directory *f, struct view name)
 {
     for (struct view rest = name; rest.size > 0;) {
         const struct view part = text_cut(&rest, '/');
         const struct view reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
+        struct stat about;
 
+        if (is_known_spelling(f, view_of(name.data, name.size - rest.size)))
+            continue;
         if (!f->has_removed && was_listed(f, reached))
             continue;
-        if (!is_known_spelling(f, view_of(name.data, name.size - rest.size)) && is_alias(f, reached))
+        const struct place p = find_place(f, reached, ARE_AN_ERROR);
+        if (!stat_place(&p, &about))
+            break;
+        if (find_other_spelling(f, &p))
             return bytes_view(&f->alias);
     }
     return view_of(NULL, 0);
@@ -622,7 +646,6 @@ void directory_read(struct directory *f, struct view name, struct bytes *value)
         fail_on_the_way(f, &p);
     if (!read_file(&p, OPTIONS_VALUE_SIZE_MAX, value))
         fail(f, name);
-    close(p.fd);
     directory_check_size(f, name, value->size);
 }
 
@@ -643,11 +666,7 @@ bool directory_has_value(struct directory *f, struct view name, struct view valu
 {
     const struct place p = find_place(f, name, ARE_AN_ERROR);
 
-    if (p.fd < 0)
-        return false;
-    const bool is_equal = has_value(&p, value);
-    close(p.fd);
-    return is_equal;
+    return p.fd >= 0 && has_value(&p, value);
 }
 
 static bool write_all(int fd, struct view value)
@@ -690,18 +709,16 @@ static void copy_acl(struct directory *f, const struct place *p, int fd)
         warnx("%s cannot keep its ACL: restore it with setfacl", directory_format_path(f, p->reached));
 }
 
-/* A value may be a secret, so a new file is for its owner alone. */
+/* A value may be a secret, so the draft of a new file remains for its owner alone. */
 static void copy_permissions(struct directory *f, const struct place *p, int fd)
 {
-    mode_t mode = S_IRUSR | S_IWUSR;
     struct stat old;
 
-    if (fstatat(p->fd, p->part, &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode)) {
-        copy_owner(f, p, &old, fd);
-        copy_acl(f, p, fd);
-        mode = old.st_mode & PERMISSIONS;
-    }
-    (void)fchmod(fd, mode); /* some file systems have no modes */
+    if (!stat_place(p, &old) || !S_ISREG(old.st_mode))
+        return;
+    copy_owner(f, p, &old, fd);
+    copy_acl(f, p, fd);
+    (void)fchmod(fd, old.st_mode & PERMISSIONS); /* some file systems have no modes */
 }
 
 /* A draft takes the place of the file. Writing into that could leave half a value for apply, and
@@ -739,11 +756,10 @@ enum directory_change directory_write(struct directory *f, struct view name, str
 
     if (p.fd < 0)
         fail_on_the_way(f, &p);
-    const bool existed = fstatat(p.fd, p.part, &old, AT_SYMLINK_NOFOLLOW) == 0;
-    const bool differs = !has_value(&p, value);
+    const bool existed = stat_place(&p, &old);
+    const bool differs = !existed || !has_value(&p, value);
     if (differs)
         replace_uninterrupted(f, &p, value);
-    close(p.fd);
     bytes_reset(&f->last_written);
     bytes_append(&f->last_written, name.data, name.size);
     if (!differs)
@@ -758,9 +774,7 @@ static int remove_entry(struct directory *f, struct view name, int flags)
 
     if (p.fd < 0)
         return p.cause;
-    const int cause = unlinkat(p.fd, p.part, flags) == 0 ? 0 : errno;
-    close(p.fd);
-    return cause;
+    return unlinkat(p.fd, p.part, flags) == 0 ? 0 : errno;
 }
 
 void directory_remove(struct directory *f, struct view name)

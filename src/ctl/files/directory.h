@@ -43,6 +43,10 @@ struct directory {
     struct bytes formatted_path; /* the buffer for directory_format_path */
     struct bytes last_written;   /* the name of the file that was written last */
     struct bytes alias;          /* the buffer for directory_find_alias */
+    /* The subdirectories that lead to the last name, from the top down. They stay open, because the
+     * next name in key order usually shares them. */
+    struct directory_level *levels;
+    size_t level_count;
 };
 
 /* Returns the key prefix that the user gave for the directory. A prefix that ends in the middle of
