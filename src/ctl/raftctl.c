@@ -169,11 +169,11 @@ static const struct subcommand subcommands[] = {
      .run = run_export,
      .min_operands = 1,
      .max_operands = 1,
-     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_STALE, OPTION_AT, OPTION_FORCE, OPTION_INCLUDE_TTL, OPTION_FOLLOW,
-                 OPTION_SPLAY, OPTION_PRUNE},
+     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_STALE, OPTION_AT, OPTION_FORCE, OPTION_INCLUDE_TTL, OPTION_SKIP_TTL,
+                 OPTION_FOLLOW, OPTION_SPLAY, OPTION_PRUNE},
      .traits = NEEDS_PREFIX,
      .usage = "{-prefix PREFIX | -all} DIR [-at WHEN] [-stale] [-force]\n"
-              "                       [-include-ttl]\n"
+              "                       [-include-ttl | -skip-ttl]\n"
               "                       [-follow [-prune] [-splay TIME] [-- COMMAND...]]",
      .summary = "Writes keys as files to a directory, once or continuously.",
      .example = "raftctl export -prefix app/ config"},

@@ -11,7 +11,7 @@ static const char *const problem_names[PROBLEM_COUNT] = {
     [PROBLEM_LOCAL] = "local",           [PROBLEM_PRUNE] = "prune",           [PROBLEM_UNUSABLE] = "unusable",
     [PROBLEM_INCOMPLETE] = "incomplete", [PROBLEM_UNVERIFIED] = "unverified", [PROBLEM_CHANGED] = "changed",
     [PROBLEM_IN_USE] = "in-use",         [PROBLEM_EXPIRED] = "expired",       [PROBLEM_LOCKOUT] = "lockout",
-    [PROBLEM_QUORUM] = "quorum",
+    [PROBLEM_QUORUM] = "quorum",         [PROBLEM_OWNER] = "owner",
 };
 
 const char *problem_name(enum problem problem)

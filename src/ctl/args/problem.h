@@ -11,6 +11,7 @@ enum problem {
     PROBLEM_UNUSABLE,   /* a key cannot be a file or a variable, and is left out */
     PROBLEM_INCOMPLETE, /* the result lacks part of the source */
     PROBLEM_UNVERIFIED, /* a backup has no checksum, or has failed a proof */
+    PROBLEM_OWNER,      /* a file that is replaced cannot keep its owner, ACL or mode */
     PROBLEM_CHANGED,    /* a key has changed since the preview */
     PROBLEM_IN_USE,     /* clients or members still use the old credentials */
     PROBLEM_EXPIRED,    /* an expired temporary certificate would get a successor */

@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <locale.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +48,7 @@ struct operand directory_parse_prefix(const struct arguments *args)
 
     if (operand_ends_within_word(&prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE,
-             "with this prefix the file x maps to the key %sx: did you mean -prefix %s/? If not, add -force",
+             "with this prefix the file x maps to the key %sx: did you mean -prefix %s/? If not, add -force=prefix",
              prefix.encoded, prefix.encoded);
     return prefix;
 }
@@ -64,6 +65,13 @@ static bool is_manifest(struct view part)
     if (!text_skip(&part, MANIFEST_PREFIX))
         return false;
     return part.size == MANIFEST_DIGITS && text_trim(part, "0123456789abcdefABCDEF").size == 0;
+}
+
+static bool is_draft(struct view part)
+{
+    if (!text_skip(&part, DRAFT_PREFIX))
+        return false;
+    return part.size > 0 && text_trim(part, "0123456789").size == 0;
 }
 
 static const char *part_fault(struct view part)
@@ -90,10 +98,13 @@ const char *directory_name_error(struct view name)
     if (name.data[name.size - 1] == '/')
         return "it ends with a slash";
     for (unsigned depth = 0; name.size > 0; depth++) {
-        const char *fault = part_fault(text_cut(&name, '/'));
+        const struct view part = text_cut(&name, '/');
+        const char *fault = part_fault(part);
 
         if (fault != NULL)
             return fault;
+        if (name.size == 0 && is_draft(part)) /* apply would skip the file, and prune the key */
+            return "its name is reserved for temporary files";
         if (depth > DIRECTORY_DEPTH_MAX)
             return "its path is nested too deeply";
     }
@@ -177,13 +188,6 @@ static const char *next_part(struct directory *f, DIR *dir, struct view name)
     }
 }
 
-static bool is_draft(const char *part)
-{
-    const size_t length = strlen(DRAFT_PREFIX);
-
-    return strncmp(part, DRAFT_PREFIX, length) == 0 && text_consists_of(part + length, "0123456789");
-}
-
 /* Takes over `fd`, which is that of the directory *name, or -1 after an error. */
 static void list(struct directory *f, int fd, struct bytes *name, unsigned depth)
 {
@@ -201,7 +205,7 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
         name->size = own_size;
         bytes_append_text(name, part);
         if (fstatat(dirfd(dir), part, &about, AT_SYMLINK_NOFOLLOW) != 0) {
-            if (errno == ENOENT && is_draft(part)) /* of another export that is running */
+            if (errno == ENOENT && is_draft(view_of_text(part))) /* of a running export */
                 continue;
             fail(f, bytes_view(name));
         }
@@ -211,7 +215,7 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
             add_subdirectory(f, bytes_view(name));
             bytes_append_char(name, '/');
             list(f, openat(dirfd(dir), part, OPEN_DIRECTORY), name, depth + 1);
-        } else if (is_draft(part)) {
+        } else if (is_draft(view_of_text(part))) {
             warnx("%s is skipped: it is a temporary file of an unfinished export, and can be deleted",
                   directory_format_path(f, bytes_view(name)));
         } else {
@@ -383,30 +387,46 @@ static bool is_same_name(const struct place *p, const char *part)
     return strcmp(part, p->part) == 0;
 }
 
-/* Returns false if `part` is not text in the current locale. */
-static bool to_upper_case(wchar_t out[NAME_MAX + 1], const char *part)
+/* Returns the number of characters, or (size_t)-1 if `part` is not text in the current locale. */
+static size_t to_upper_case(wchar_t out[NAME_MAX + 1], struct view part)
 {
-    if (mbstowcs(out, part, NAME_MAX + 1) > NAME_MAX)
-        return false;
-    for (wchar_t *c = out; *c != L'\0'; c++)
-        *c = (wchar_t)towupper((wint_t)*c);
-    return true;
+    char text[NAME_MAX + 1];
+
+    CHECK(text_copy(text, sizeof text, part) == 0);
+    const size_t count = mbstowcs(out, text, NAME_MAX + 1);
+    for (size_t i = 0; count <= NAME_MAX && i < count; i++)
+        out[i] = (wchar_t)towupper((wint_t)out[i]);
+    return count;
+}
+
+void directory_fold_case(struct view part, struct bytes *out)
+{
+    static locale_t utf8; /* 0 if it is not installed, for which uselocale changes nothing */
+    wchar_t upper[NAME_MAX + 1];
+
+    if (utf8 == (locale_t)0)
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    locale_t before = uselocale(utf8);
+    const size_t count = to_upper_case(upper, part);
+    uselocale(before);
+    if (count <= NAME_MAX) {
+        bytes_append(out, upper, count * sizeof *upper);
+        return;
+    }
+    for (size_t i = 0; i < part.size; i++)
+        bytes_append_char(out, (char)toupper(part.data[i]));
 }
 
 static bool is_same_in_any_case(const struct place *p, const char *part)
 {
-    static locale_t utf8; /* 0 if it is not installed, for which uselocale changes nothing */
-    wchar_t own[NAME_MAX + 1], other[NAME_MAX + 1];
+    bytes_auto_t own = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t other = {.limit = BYTES_NO_LIMIT};
 
-    if (text_equals_in_any_case(view_of_text(part), p->part))
-        return true;
-    if (utf8 == (locale_t)0)
-        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-    locale_t before = uselocale(utf8);
-    const bool are_text = to_upper_case(own, p->part) && to_upper_case(other, part);
-    const bool is_same = are_text && wcscmp(own, other) == 0;
-    uselocale(before);
-    return is_same;
+    if (strlen(part) > NAME_MAX) /* a file system that counts characters can list such a name */
+        return false;
+    directory_fold_case(view_of_text(p->part), &own);
+    directory_fold_case(view_of_text(part), &other);
+    return view_equal(bytes_view(&own), bytes_view(&other));
 }
 
 static bool is_same_inode(const struct place *p, const char *part)
@@ -524,40 +544,62 @@ static bool create_probe_directory(const struct directory *f, char *name, size_t
     }
 }
 
-/* Creates `part` in the empty directory `draft`, and appends what that lists then. */
-static void probe_in(struct directory *f, const char *draft, struct view part, struct bytes *out)
+/* Creates the parts in the empty directory `draft`, and appends what that lists then. */
+static void probe_in(struct directory *f, const char *draft, const struct view *parts, size_t count, struct bytes *out)
 {
     const int fd = openat(f->fd, draft, OPEN_DIRECTORY);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    char name[NAME_MAX + 1];
+    const char *listed = NULL;
+    bool is_complete = true;
 
     if (dir == NULL)
         return;
-    char *name = directory_name_new(part);
-    if (mkdirat(fd, name, S_IRWXU) == 0) {
-        rewinddir(dir);
-        const char *listed = next_part(f, dir, view_of_text(draft));
-
-        if (listed != NULL)
-            bytes_append_text(out, listed);
+    for (size_t i = 0; i < count; i++) {
+        CHECK(text_copy(name, sizeof name, parts[i]) == 0);
+        if (mkdirat(fd, name, S_IRWXU) != 0 && errno != EEXIST)
+            is_complete = false;
+    }
+    rewinddir(dir);
+    while (is_complete && (listed = next_part(f, dir, view_of_text(draft))) != NULL)
+        bytes_printf(out, "%s%s", out->size > 0 ? "/" : "", listed);
+    for (size_t i = 0; i < count; i++) {
+        CHECK(text_copy(name, sizeof name, parts[i]) == 0);
         unlinkat(fd, name, AT_REMOVEDIR);
     }
-    free(name);
     closedir(dir);
+}
+
+/* Returns the names that the parts get, with slashes between them; nothing if the probe fails. */
+static struct bytes probe(struct directory *f, const struct view *parts, size_t count)
+{
+    const sigset_t before = block_signals();
+    struct bytes listed = {.limit = BYTES_NO_LIMIT};
+    char draft[NAME_MAX + 1];
+
+    if (create_probe_directory(f, draft, sizeof draft)) {
+        probe_in(f, draft, parts, count, &listed);
+        unlinkat(f->fd, draft, AT_REMOVEDIR);
+    }
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return listed;
 }
 
 void directory_probe_spelling(struct directory *f, struct view part, struct bytes *out)
 {
-    const sigset_t before = block_signals();
-    const size_t size_before = out->size;
-    char draft[NAME_MAX + 1];
+    bytes_auto_t listed = probe(f, &part, 1);
 
-    if (create_probe_directory(f, draft, sizeof draft)) {
-        probe_in(f, draft, part, out);
-        unlinkat(f->fd, draft, AT_REMOVEDIR);
-    }
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    if (out->size == size_before)
-        bytes_append(out, part.data, part.size);
+    if (listed.size > 0)
+        part = bytes_view(&listed);
+    bytes_append(out, part.data, part.size);
+}
+
+bool directory_equates(struct directory *f, struct view part, struct view other)
+{
+    const struct view parts[] = {part, other};
+    bytes_auto_t listed = probe(f, parts, countof(parts));
+
+    return listed.size > 0 && memchr(listed.data, '/', listed.size) == NULL;
 }
 
 /* Returns false if `part` has no letter. */
@@ -595,7 +637,7 @@ static bool finds_draft_in_other_case(const struct directory *f)
 }
 
 /* Programs that watch the directory would see a probe, so an existing name is preferred. */
-static bool may_ignore_case(const struct directory *f)
+bool directory_may_ignore_case(const struct directory *f)
 {
     char swapped[NAME_MAX + 1];
 
@@ -612,7 +654,7 @@ bool directory_lists_lower_case(struct directory *f)
 {
     bytes_auto_t listed = {.limit = BYTES_NO_LIMIT};
 
-    if (!may_ignore_case(f))
+    if (!directory_may_ignore_case(f))
         return false;
     directory_probe_spelling(f, view_of_text("A"), &listed);
     return view_equal(bytes_view(&listed), view_of_text("a"));
@@ -682,56 +724,120 @@ static bool write_all(int fd, struct view value)
 }
 
 /* Only root can give a file away, but other users may still be able to keep its group. */
-static void copy_owner(struct directory *f, const struct place *p, const struct stat *old, int fd)
+static bool copy_owner(const struct stat *old, int fd)
 {
     struct stat draft;
 
     if (fstat(fd, &draft) == 0 && draft.st_uid == old->st_uid && draft.st_gid == old->st_gid)
-        return;
+        return true;
     if (fchown(fd, old->st_uid, old->st_gid) == 0)
-        return;
-    const bool keeps_group = fchown(fd, (uid_t)-1, old->st_gid) == 0;
-    warnx("%s cannot keep its %s: restore it as root with chown %lu:%lu", directory_format_path(f, p->reached),
-          keeps_group ? "owner" : "ownership", (unsigned long)old->st_uid, (unsigned long)old->st_gid);
+        return true;
+    [[maybe_unused]]
+    const int result = fchown(fd, (uid_t)-1, old->st_gid);
+    return false;
 }
 
-static void copy_acl(struct directory *f, const struct place *p, int fd)
+/* The result is empty if the file has no ACL, and is valid until the next call. */
+static struct view read_acl(const struct place *p)
 {
     static char acl[XATTR_SIZE_MAX];
-    const int old = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    const int fd = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
-    (void)fremovexattr(fd, ACL_ATTRIBUTE); /* inherited from the directory */
-    if (old < 0)
-        return;
-    const ssize_t size = fgetxattr(old, ACL_ATTRIBUTE, acl, sizeof acl);
-    close(old);
-    if (size > 0 && fsetxattr(fd, ACL_ATTRIBUTE, acl, (size_t)size, 0) != 0)
-        warnx("%s cannot keep its ACL: restore it with setfacl", directory_format_path(f, p->reached));
+    if (fd < 0)
+        return view_of(acl, 0);
+    /* The kernel allocates as much as it is offered, and most files have no ACL. */
+    ssize_t size = fgetxattr(fd, ACL_ATTRIBUTE, NULL, 0);
+    if (size > 0)
+        size = fgetxattr(fd, ACL_ATTRIBUTE, acl, sizeof acl);
+    close(fd);
+    return view_of(acl, size > 0 ? (size_t)size : 0);
 }
 
-/* A value may be a secret, so the draft of a new file remains for its owner alone. */
-static void copy_permissions(struct directory *f, const struct place *p, int fd)
+static bool copy_acl(const struct place *p, int fd)
 {
+    const struct view acl = read_acl(p);
+
+    (void)fremovexattr(fd, ACL_ATTRIBUTE); /* inherited from the directory */
+    return acl.size == 0 || fsetxattr(fd, ACL_ATTRIBUTE, acl.data, acl.size, 0) == 0;
+}
+
+/* Some file systems refuse to set a mode, and give all files the same. */
+static bool copy_mode(const struct stat *old, int fd)
+{
+    struct stat draft;
+
+    if (fchmod(fd, old->st_mode & PERMISSIONS) == 0)
+        return true;
+    return fstat(fd, &draft) == 0 && (draft.st_mode & PERMISSIONS) == (old->st_mode & PERMISSIONS);
+}
+
+/* Copies as much as it can. Returns what is lost, or NULL. */
+static const char *copy_permissions(const struct place *p, const struct stat *old, int fd)
+{
+    const bool keeps_owner = copy_owner(old, fd);
+    const bool keeps_acl = copy_acl(p, fd);
+    const bool keeps_mode = copy_mode(old, fd);
+
+    if (!keeps_owner)
+        return "owner or group";
+    if (!keeps_acl)
+        return "ACL";
+    return keeps_mode ? NULL : "mode";
+}
+
+/* The answer depends on capabilities, user namespaces and the file system, so a draft is tried. */
+const char *directory_find_loss(struct directory *f, struct view name)
+{
+    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    char draft[NAME_MAX + 1];
     struct stat old;
 
-    if (!stat_place(p, &old) || !S_ISREG(old.st_mode))
-        return;
-    copy_owner(f, p, &old, fd);
-    copy_acl(f, p, fd);
-    (void)fchmod(fd, old.st_mode & PERMISSIONS); /* some file systems have no modes */
+    if (!stat_place(&p, &old))
+        return NULL;
+    if (old.st_uid == geteuid() && old.st_gid == getegid() && read_acl(&p).size == 0)
+        return NULL;
+    const sigset_t before = block_signals();
+    const int fd = create_draft(&p, draft, sizeof draft);
+    if (fd < 0)
+        fail(f, name);
+    const char *loss = copy_permissions(&p, &old, fd);
+    close(fd);
+    unlinkat(p.fd, draft, 0);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return loss;
+}
+
+struct replacement {
+    struct view value;
+    const struct stat *old; /* NULL for a new file, which only its owner may read */
+    bool may_lose_permissions;
+    bool is_flushed;
+};
+
+/* False: see errno. */
+static bool fill_draft(const struct place *p, const struct replacement *r, int fd)
+{
+    const char *loss = r->old != NULL ? copy_permissions(p, r->old, fd) : NULL;
+
+    if (loss != NULL && !r->may_lose_permissions) {
+        errno = EPERM;
+        return false;
+    }
+    if (!write_all(fd, r->value))
+        return false;
+    return !r->is_flushed || fdatasync(fd) == 0;
 }
 
 /* A draft takes the place of the file. Writing into that could leave half a value for apply, and
  * would reach its other names outside the directory. False: see errno. */
-static bool replace_file(struct directory *f, const struct place *p, struct view value)
+static bool replace_file(const struct place *p, const struct replacement *r)
 {
     char draft[NAME_MAX + 1];
     const int fd = create_draft(p, draft, sizeof draft);
 
     if (fd < 0)
         return false;
-    copy_permissions(f, p, fd);
-    const bool is_written = write_all(fd, value);
+    const bool is_written = fill_draft(p, r, fd);
     if (close(fd) == 0 && is_written && renameat(p->fd, draft, p->fd, p->part) == 0)
         return true;
     const int cause = errno;
@@ -740,31 +846,29 @@ static bool replace_file(struct directory *f, const struct place *p, struct view
     return false;
 }
 
-static void replace_uninterrupted(struct directory *f, const struct place *p, struct view value)
+static enum directory_change replace_uninterrupted(struct directory *f, const struct place *p, struct replacement r)
 {
     const sigset_t before = block_signals();
+    struct stat old;
 
-    if (!replace_file(f, p, value))
+    if (stat_place(p, &old) && S_ISREG(old.st_mode))
+        r.old = &old;
+    if (!replace_file(p, &r))
         fail(f, p->reached);
     sigprocmask(SIG_SETMASK, &before, NULL);
+    return r.old != NULL ? DIRECTORY_REPLACED : DIRECTORY_CREATED;
 }
 
 enum directory_change directory_write(struct directory *f, struct view name, struct view value)
 {
     const struct place p = find_place(f, name, ARE_MADE);
-    struct stat old;
+    const struct replacement r = {.value = value, .may_lose_permissions = f->may_lose_permissions};
 
     if (p.fd < 0)
         fail_on_the_way(f, &p);
-    const bool existed = stat_place(&p, &old);
-    const bool differs = !existed || !has_value(&p, value);
-    if (differs)
-        replace_uninterrupted(f, &p, value);
     bytes_reset(&f->last_written);
     bytes_append(&f->last_written, name.data, name.size);
-    if (!differs)
-        return DIRECTORY_UNCHANGED;
-    return existed ? DIRECTORY_REPLACED : DIRECTORY_CREATED;
+    return replace_uninterrupted(f, &p, r);
 }
 
 /* Returns 0 or an errno. */
@@ -812,9 +916,10 @@ bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *tex
 
 void directory_write_manifest(struct directory *f, uint64_t id, struct view text)
 {
+    const struct replacement r = {.value = text, .may_lose_permissions = true, .is_flushed = true};
     struct place p;
 
     find_manifest(f, id, &p);
     if (!has_value(&p, text))
-        replace_uninterrupted(f, &p, text);
+        (void)replace_uninterrupted(f, &p, r);
 }

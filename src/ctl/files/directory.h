@@ -39,6 +39,7 @@ struct directory {
     struct directory_entry *entries;
     size_t count, capacity;
     json_t *subdirectories;      /* their names, as the keys of an object */
+    bool may_lose_permissions;   /* the caller sets it; see directory_find_loss */
     bool has_removed;            /* a listed name may since exist in another spelling */
     struct bytes formatted_path; /* the buffer for directory_format_path */
     struct bytes last_written;   /* the name of the file that was written last */
@@ -50,7 +51,7 @@ struct directory {
 };
 
 /* Returns the key prefix that the user gave for the directory. A prefix that ends in the middle of
- * a word probably lacks a trailing slash, and is rejected unless -force is given. */
+ * a word probably lacks a trailing slash, and is rejected unless -force accepts that. */
 struct operand directory_parse_prefix(const struct arguments *args);
 /* Returns the reason why no file can have this name, or NULL if the name is valid. */
 const char *directory_name_error(struct view name);
@@ -73,7 +74,7 @@ const char *directory_format_path(struct directory *f, struct view name);
 /* Replaces *value with the file's contents. In this function and all those below, `name` must be
  * valid. */
 void directory_read(struct directory *f, struct view name, struct bytes *value);
-/* Returns whether directory_write would leave the file unchanged. */
+/* Returns whether the file exists, is readable and has this content. */
 bool directory_has_value(struct directory *f, struct view name, struct view value);
 /* Exits with EXIT_REFUSED if `size` exceeds the largest value that any cluster can store. */
 void directory_check_size(struct directory *f, struct view name, uint64_t size);
@@ -89,12 +90,22 @@ struct view directory_find_alias(struct directory *f, struct view name);
 /* Appends the name under which a new file `part` would be listed. It creates a temporary directory
  * to find out. If that fails, it assumes that the name is listed unchanged. */
 void directory_probe_spelling(struct directory *f, struct view part, struct bytes *out);
-/* Probes likewise, but only if the file system seems to ignore case. */
+/* Returns false if the file system distinguishes case. This is a hint, and is found without writing
+ * if the directory has a name with a letter. */
+bool directory_may_ignore_case(const struct directory *f);
+/* Probes like directory_probe_spelling, but only if the file system may ignore case. */
 bool directory_lists_lower_case(struct directory *f);
+/* Probes whether two components would name the same file. If that fails, it assumes not. */
+bool directory_equates(struct directory *f, struct view part, struct view other);
+/* Appends a form of the component that is the same for most spellings that differ only in case. */
+void directory_fold_case(struct view part, struct bytes *out);
 
-enum directory_change { DIRECTORY_UNCHANGED, DIRECTORY_CREATED, DIRECTORY_REPLACED };
-/* Creates any missing directories, and replaces the file atomically unless it already has this
- * value. */
+/* Returns what the file would lose if it were replaced, such as "ACL", or NULL. */
+const char *directory_find_loss(struct directory *f, struct view name);
+
+enum directory_change { DIRECTORY_CREATED, DIRECTORY_REPLACED };
+/* Creates any missing directories, and creates or replaces the file atomically. It fails if the
+ * file would lose its owner, ACL or mode, unless f->may_lose_permissions is set. */
 enum directory_change directory_write(struct directory *f, struct view name, struct view value);
 /* Removes a file, and any directories that become empty. `entries` does not change. */
 void directory_remove(struct directory *f, struct view name);
@@ -102,7 +113,7 @@ void directory_remove(struct directory *f, struct view name);
 /* These read and write a "manifest": a file in which raftctl export lists the files that it has
  * written (manifest.h). Each exported prefix has its own manifest, which `id` identifies. A
  * manifest's file name is reserved, so no key can overwrite it. Reading returns false if the file
- * does not exist. */
+ * does not exist. Writing flushes it, so that a power failure does not corrupt it. */
 bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *text);
 void directory_write_manifest(struct directory *f, uint64_t id, struct view text);
 

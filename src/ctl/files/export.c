@@ -29,6 +29,7 @@
 enum entry_state {
     ENTRY_OTHER,
     ENTRY_HAS_KEY,
+    ENTRY_CURRENT,   /* it has its key's value */
     ENTRY_OBSOLETE,  /* it was exported, and its key is gone */
     ENTRY_IN_THE_WAY /* obsolete, and a new file needs its path */
 };
@@ -50,6 +51,7 @@ struct exporting {
     uint64_t with_ttl;    /* keys that are skipped for their TTL */
     uint64_t unusable;    /* keys that have no valid file name, or whose path is taken */
     uint64_t colliding;   /* keys whose path the file system takes for another */
+    uint64_t disowned;    /* files that would lose their owner, ACL or mode */
     uint64_t replaced;    /* files that had another content */
     uint64_t other_files; /* that the directory has besides */
     uint64_t pruned;
@@ -109,14 +111,25 @@ static void skip_key(struct exporting *e, size_t position)
     e->keys--;
 }
 
+/* A running -follow does not fail for such a key, so its log must name more of them. */
+static void note_key_with_ttl(struct exporting *e, const struct record *r)
+{
+    e->with_ttl++;
+    if (e->args->skip_ttl)
+        return;
+    if (!is_repetition(e) && e->with_ttl <= PREVIEW_KEYS_MAX)
+        warnx("%s cannot be exported: " PREVIEW_HAS_TIME, show(e, r->key));
+    if (is_repetition(e) && e->with_ttl <= UNUSABLE_KEYS_SHOWN_MAX)
+        warnx("%s is skipped: " PREVIEW_HAS_TIME ". The next start needs -include-ttl or -skip-ttl", show(e, r->key));
+}
+
 /* Returns whether to export the key. apply would write a key with a TTL back without its TTL. */
 static bool check_key(struct exporting *e, const struct record *r)
 {
     if (listing_is_directory_marker(r))
         return false;
     if (record_expires(r) && !e->args->include_ttl) {
-        if (++e->with_ttl <= PREVIEW_KEYS_MAX)
-            warnx("%s is skipped: " PREVIEW_HAS_TIME ", and -include-ttl is not given", show(e, r->key));
+        note_key_with_ttl(e, r);
         return false;
     }
     const char *error = directory_name_error(name_of(e, r));
@@ -180,21 +193,47 @@ static void check_no_file_is_a_directory(struct exporting *e)
     bytes_clear(&beginnings.last);
 }
 
-/* When all instances of a service have expired, its prefix is empty. */
+/* Call it only if there are no keys. When all instances of a service have expired, its prefix is
+ * empty. A single export needs the problem's name, because scripts rely on its status 1 although
+ * they give a bare -force for unusable keys. */
 static bool allows_no_keys(const struct arguments *args)
 {
-    return args->follow && (args->include_ttl || args->forced.is_bare || args->forced.is_named[PROBLEM_EMPTY]);
+    if (!args->follow)
+        return args->forced.is_named[PROBLEM_EMPTY];
+    return args->include_ttl || consent_is_forced(args, PROBLEM_EMPTY);
 }
 
-static void exit_if_unusable(const struct exporting *e)
+static void object_to_ttls(const struct exporting *e)
 {
-    if (e->unusable > 0 && !consent_is_forced(e->args, PROBLEM_UNUSABLE))
-        errx(EXIT_REFUSED,
-             "nothing was written, because %s cannot be used as file name%s: use another prefix, or skip such keys "
-             "with -force",
-             output_keys(e->unusable).text, text_plural(e->unusable));
-    if (e->keys == 0 && !allows_no_keys(e->args))
-        errx(EXIT_UNMET, "nothing was written: all keys are skipped");
+    if (e->with_ttl > 0 && !e->args->skip_ttl && !is_repetition(e))
+        consent_object("the export would lack %s with a TTL or a lease: add -include-ttl or -skip-ttl",
+                       output_keys(e->with_ttl).text);
+}
+
+static void object_to_unusable(const struct exporting *e)
+{
+    if (e->unusable > 0)
+        consent_object_unless_forced(e->args, PROBLEM_UNUSABLE, "%s cannot be used as file name%s: use another prefix",
+                                     output_keys(e->unusable).text, text_plural(e->unusable));
+}
+
+static void object_to_collisions(const struct exporting *e)
+{
+    if (e->colliding > 0)
+        consent_object_unless_forced(e->args, PROBLEM_UNUSABLE,
+                                     "the export would lack %s because names collide: use a case-sensitive file "
+                                     "system, rename the keys or files",
+                                     output_keys(e->colliding).text);
+}
+
+static void exit_if_refused(const struct exporting *e)
+{
+    consent_exit_if_objected();
+    if (e->keys > 0 || allows_no_keys(e->args))
+        return;
+    if (e->is_exported.size == 0)
+        listing_exit_without_keys(&e->prefix);
+    errx(EXIT_UNMET, "nothing was written, because all keys are skipped: check the prefix, or add -force=empty");
 }
 
 /* ---- names that the file system treats as equal ---- */
@@ -282,25 +321,49 @@ static bool mark_for_removal(struct exporting *e, struct view obstacle)
     return is_found;
 }
 
-static void check_path(struct exporting *e, const struct record *r)
+/* Returns false, and skips the key, if another key or an entry has its path. */
+static bool check_path(struct exporting *e, const struct record *r, struct view name)
 {
-    const struct view name = listed_name_of(e, r);
     const struct view obstacle = directory_find_obstacle(&e->directory, name);
-
-    if (obstacle.size == 0 && !e->args->prune)
-        return;
     const struct view alias = directory_find_alias(&e->directory, name);
-    if (alias.size > 0 && spellings_find(&e->spellings, alias) != NULL)
-        return; /* write_files names both keys */
-    if (alias.size > 0 && mark_for_removal(e, alias))
-        return; /* the key was renamed to another spelling */
+    const bool is_alias_of_key = alias.size > 0 && spellings_find(&e->spellings, alias) != NULL;
+
+    if (alias.size > 0 && !is_alias_of_key && mark_for_removal(e, alias))
+        return true; /* the key was renamed to another spelling */
+    if (is_alias_of_key || (alias.size > 0 && obstacle.size == 0)) {
+        skip_colliding_key(e, r, alias);
+        return false;
+    }
     if (obstacle.size == 0 || mark_for_removal(e, obstacle))
-        return;
+        return true;
     skip_key(e, e->position);
     if (count_unusable(e))
         warnx("%s conflicts with the key %s. Remove it: export does not follow symbolic links, "
               "and replaces only files",
               directory_format_path(&e->directory, alias.size > 0 ? alias : obstacle), show(e, r->key));
+    return false;
+}
+
+static void check_new_file(struct exporting *e, const struct record *r, struct view name)
+{
+    if (!check_path(e, r, name))
+        return;
+    const struct view rival = spellings_claim(&e->spellings, &e->directory, name);
+    if (rival.size > 0)
+        skip_colliding_key(e, r, rival);
+}
+
+static void check_existing_file(struct exporting *e, const struct record *r, const struct directory_entry *entry)
+{
+    const struct view name = view_of_text(entry->name);
+
+    if (entry->size == r->value.size && directory_has_value(&e->directory, name, r->value)) {
+        e->states[entry - e->directory.entries] = ENTRY_CURRENT;
+        return;
+    }
+    const char *loss = directory_find_loss(&e->directory, name);
+    if (loss != NULL && ++e->disowned <= UNUSABLE_KEYS_SHOWN_MAX)
+        warnx("%s cannot keep its %s when it is replaced", directory_format_path(&e->directory, name), loss);
 }
 
 static void check_directory(struct exporting *e)
@@ -308,8 +371,32 @@ static void check_directory(struct exporting *e)
     struct record r;
 
     rewind_keys(e);
-    while (next_exported(e, &r))
-        check_path(e, &r);
+    while (next_exported(e, &r)) {
+        const struct view name = listed_name_of(e, &r);
+        const struct directory_entry *entry = directory_find_entry(&e->directory, name);
+
+        if (entry != NULL && entry->is_file)
+            check_existing_file(e, &r, entry);
+        else
+            check_new_file(e, &r, name);
+    }
+    object_to_unusable(e);
+    object_to_collisions(e);
+    if (e->disowned == 0)
+        return;
+    consent_object_unless_forced(e->args, PROBLEM_OWNER,
+                                 "programs may lose access to %" PRIu64 " file%s: export as the owner or as root",
+                                 e->disowned, text_plural(e->disowned));
+    e->directory.may_lose_permissions = true;
+}
+
+static void open_manifest(struct exporting *e)
+{
+    if (manifest_open(&e->manifest, &e->directory, &e->prefix))
+        return;
+    warnx("the manifest in %s is corrupt, so files from earlier exports cannot be pruned", e->directory.path);
+    consent_object_unless_forced(e->args, PROBLEM_INCOMPLETE,
+                                 "files of deleted keys would remain: remove the exported files and the manifest");
 }
 
 /* ---- the files ---- */
@@ -328,14 +415,21 @@ static bool write_file(struct exporting *e, const struct record *r)
 {
     const enum directory_change change = directory_write(&e->directory, name_of(e, r), r->value);
 
-    if (change != DIRECTORY_UNCHANGED)
-        note_change(e);
+    note_change(e);
     if (change != DIRECTORY_REPLACED)
         return false;
     e->replaced++;
     return e->replaced <= PREVIEW_KEYS_MAX && !is_repetition(e);
 }
 
+static bool is_current(const struct exporting *e, struct view name)
+{
+    const struct directory_entry *entry = directory_find_entry(&e->directory, name);
+
+    return entry != NULL && e->states[entry - e->directory.entries] == ENTRY_CURRENT;
+}
+
+/* A collision that is not one of case, as by Unicode normalization, shows only here. */
 static void write_files(struct exporting *e)
 {
     struct progress progress = {.label = "exporting", .unit = PROGRESS_KEYS};
@@ -344,19 +438,22 @@ static void write_files(struct exporting *e)
 
     rewind_keys(e);
     for (uint64_t done = 1; next_exported(e, &r); done++) {
-        const struct view alias = directory_find_alias(&e->directory, listed_name_of(e, &r));
+        const struct view name = listed_name_of(e, &r);
 
+        progress_update(&progress, (struct progress_count){done, total});
+        if (is_current(e, name))
+            continue;
+        const struct view alias = directory_find_alias(&e->directory, name);
         if (alias.size > 0) {
             progress_end(&progress);
             skip_colliding_key(e, &r, alias);
             if (e->args->prune)
-                manifest_remove(&e->manifest, listed_name_of(e, &r));
+                manifest_remove(&e->manifest, name);
         } else if (write_file(e, &r)) {
             progress_end(&progress);
             warnx("%s had different content, and was overwritten",
                   directory_format_path(&e->directory, name_of(e, &r)));
         }
-        progress_update(&progress, (struct progress_count){done, total});
     }
     progress_end(&progress);
 }
@@ -431,20 +528,20 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     else
         listing_open(&e.listing, ctl, &e.prefix);
     select_keys(&e);
-    if (e.is_exported.size == 0 && !allows_no_keys(args))
-        listing_exit_without_keys(&e.prefix);
     check_no_file_is_a_directory(&e);
-    exit_if_unusable(&e);
+    object_to_ttls(&e);
+    object_to_unusable(&e);
+    exit_if_refused(&e);
 
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
     directory_open(&e.directory, args->operands[0], (struct directory_filter){});
     if (args->prune)
-        manifest_open(&e.manifest, &e.directory, &e.prefix);
+        open_manifest(&e);
     check_spellings(&e);
     classify_entries(&e);
     check_directory(&e);
-    exit_if_unusable(&e);
+    exit_if_refused(&e);
     if (args->prune)
         write_and_prune_files(&e);
     else
@@ -456,7 +553,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     if (e.colliding > 0 && !consent_is_forced(args, PROBLEM_UNUSABLE))
         errx(EXIT_REFUSED,
              "the export lacks %s because names collide: use a case-sensitive file system, rename the keys or files, "
-             "or accept this with -force",
+             "or add -force=unusable",
              output_keys(e.colliding).text);
 
     free(e.states);

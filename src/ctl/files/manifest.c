@@ -1,7 +1,6 @@
 /* A manifest is a JSON object: {"ENCODED-NAME":{"CHECKSUM":true,...},...}. */
 #include "ctl/files/manifest.h"
 
-#include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +32,7 @@ static char *encode(struct view name)
     return (char *)text.data;
 }
 
-void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix)
+bool manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix)
 {
     bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
@@ -41,10 +40,10 @@ void manifest_open(struct manifest *m, struct directory *directory, const struct
         .directory = directory, .id = checksum(prefix->decoded, prefix->decoded_size, 0), .current = json_object()};
     m->known = directory_read_manifest(directory, m->id, &text) ? fields_parse(&text) : json_object();
     if (json_is_object(m->known))
-        return;
-    warnx("the manifest in %s is corrupt, so files from earlier exports are not pruned", directory->path);
+        return true;
     json_decref(m->known);
     m->known = json_object();
+    return false;
 }
 
 bool manifest_has(const struct manifest *m, const struct directory_entry *entry)

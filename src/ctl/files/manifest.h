@@ -17,7 +17,8 @@ struct manifest {
     json_t *current; /* the files of this export */
 };
 
-void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix);
+/* Returns false if the manifest is corrupt. It then counts as empty. */
+bool manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix);
 bool manifest_has(const struct manifest *m, const struct directory_entry *entry);
 /* Adds the file `name`, whose content will be `value`, to this export. Call it before writing the
  * file. The file is not added if it already has that content although no earlier export wrote it.

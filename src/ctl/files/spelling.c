@@ -98,9 +98,14 @@ static const char *claim_paths(const struct spellings *s, const struct spelling 
 
 void spellings_resolve(struct spellings *s, struct directory *directory)
 {
-    if (!needs_probe(s, directory) || !directory_lists_lower_case(directory)) {
-        for (size_t i = 0; i < s->count; i++)
-            s->items[i].listed = s->items[i].name;
+    for (size_t i = 0; i < s->count; i++)
+        s->items[i].listed = s->items[i].name;
+    if (!needs_probe(s, directory))
+        return;
+    if (!directory_may_ignore_case(directory))
+        return;
+    if (!directory_lists_lower_case(directory)) {
+        s->claims = json_object();
         return;
     }
     json_t *owners = json_object();
@@ -135,8 +140,38 @@ const struct spelling *spellings_find(const struct spellings *s, struct view pat
     return find_beginning(s, bytes_view(&directory));
 }
 
+/* Returns the first path that has been claimed in the same directory, and is equal in any case. */
+static struct view claim_folded(json_t *claims, struct view path, struct view last_part)
+{
+    bytes_auto_t folded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
+
+    directory_fold_case(last_part, &folded);
+    bytes_append(&encoded, path.data, path.size - last_part.size);
+    for (size_t i = 0; i < folded.size; i++)
+        bytes_printf(&encoded, "%02x", folded.data[i]);
+    return claim(claims, bytes_view(&encoded), path);
+}
+
+struct view spellings_claim(struct spellings *s, struct directory *directory, struct view name)
+{
+    for (struct view rest = name; s->claims != NULL && rest.size > 0;) {
+        const struct view part = text_cut(&rest, '/');
+        const size_t parent_size = (size_t)(part.data - name.data);
+        const struct view path = view_of(name.data, parent_size + part.size);
+        const struct view owner = claim_folded(s->claims, path, part);
+
+        if (view_equal(owner, path))
+            continue;
+        if (directory_equates(directory, part, view_of(owner.data + parent_size, owner.size - parent_size)))
+            return owner;
+    }
+    return view_of(NULL, 0);
+}
+
 void spellings_clear(struct spellings *s)
 {
+    json_decref(s->claims);
     for (size_t i = 0; i < s->count; i++) {
         if (s->items[i].listed != s->items[i].name)
             free(s->items[i].listed);

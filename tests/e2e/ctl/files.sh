@@ -74,8 +74,9 @@ chmod 755 copy/db-x
 echo old >copy/db-x
 echo old >copy/deleted
 ln copy/db-x linked
-gives 0 'app/lock is skipped: it has a TTL.*copy/deleted matches no exported key.*Exported 11 keys, and skipped 1' \
-    export -prefix app/ copy
+gives 2 'app/lock cannot be exported: it has a TTL.*-include-ttl or -skip-ttl' export -prefix app/ copy -force
+equals "a key with a TTL stops the export before it writes" old "$(cat copy/db-x)"
+gives 0 'copy/deleted matches no exported key.*Exported 11 keys, and skipped 1' export -prefix app/ copy -skip-ttl
 matches "it names the file that it replaces" 'copy/db-x had different content.*another content: 1\.' "$said"
 equals "an export replaces a file, with its mode, but not its other names" "e 755 old" \
     "$(cat copy/db-x) $(stat -c %a copy/db-x) $(cat linked)"
@@ -164,6 +165,11 @@ gives 0 'skip odd/directory/: it ends with a slash.*Nothing to change: 1 unchang
     apply -prefix odd/ jail/odd -prune -yes -force=unusable
 gives 2 'keeps keys that cannot be files: odd/, .* and 6 more' apply -prefix odd/ jail/odd -prune -yes
 
+gives 2 'add -force=unusable' export -prefix odd/ jail/odd -force=empty,prefix
+gives 2 'add -force=unusable.*here -force=prefix' export -prefix odd jail/odd -force
+gives 1 'all keys are skipped.*-force=empty' export -prefix odd/x/ jail/odd -force=unusable
+gives 0 'Exported 0 keys, and skipped 1' export -prefix odd/x/ jail/odd -force=unusable,empty
+
 for key in a a-between a/b; do ctl put "both/$key" 1; done
 gives 2 'both/a would be a file.*both/a/b needs a directory' export -prefix both/ both
 check "nothing is written" test ! -e both
@@ -183,6 +189,8 @@ equals "no link is followed" "outside both both/a-between" "$(find outside both 
 gives 0 'conflicts with.*Exported 1 key, and skipped 1' export -prefix both/ both -force
 check "nor with -force" test -L both/a-between -a ! -e outside/file -a -f both/a/b
 gives 1 'no key begins with none/' export -prefix none/ none
+gives 1 'no key begins with none/' export -prefix none/ none -force
+gives 0 'Exported 0 keys' export -prefix none/ none -force=empty
 gives 0 'Exported 11 keys' export -prefix app/ past -at "$before"
 check "-at exports the past" cmp past/db/main.conf <(printf 'host = a\nport = 1\n')
 
@@ -305,9 +313,19 @@ if chown 65534:65533 owned/port 2>/dev/null; then
     gives 0 overwritten export -prefix own/ owned
     equals "a replaced file keeps its owner" "65534:65533 644" "$(stat -c '%u:%g %a' owned/port)"
     echo 1 >owned/port
-    matches "without the privilege it warns, and keeps the group" 'cannot keep its owner:.*chown 65534:65533.* 0:65533$' \
-        "$(setpriv --groups 65533 --inh-caps -chown --bounding-set -chown "$raftctl" export -prefix own/ owned 2>&1 &&
-            stat -c ' %u:%g' owned/port)"
+    lacking() { # CAPABILITY OPTION...
+        setpriv --groups 65533 --inh-caps "-$1" --bounding-set "-$1" "$raftctl" export -prefix own/ owned "${@:2}" 2>&1
+        echo "status $?: $(cd owned && stat -c %n,%u:%g -- * | xargs) $(cat owned/port)"
+    }
+    ctl put own/earlier 1
+    matches "without the privilege it writes nothing" 'cannot keep its owner.*-force=owner.*status 2: port,65534:65533 1$' \
+        "$(lacking chown -force=unusable)"
+    ctl del own/earlier
+    matches "nor if the mode would be lost" 'cannot keep its mode.*status 2: port,65534:65533 1$' "$(lacking fowner)"
+    matches "with consent it keeps the group" 'status 0: port,0:65533 2$' "$(lacking chown -force=owner)"
+    chown 65534 owned/port
+    matches "an unchanged file needs no consent" 'status 0: port,65534:65533 2$' "$(lacking chown)"
+    chown 0 owned/port
 else
     skip_part "only root can change a file's owner"
 fi
@@ -354,6 +372,9 @@ gives 0 'raftctl-draft.[0-9]+ is skipped.*Nothing to change: 1 unchanged' apply 
 for key in .raftctl-draft.1/x sub/a; do ctl put plain/$key value; done
 gives 0 'Exported 2 keys' export -prefix plain/ plain
 gives 0 '^Nothing to change: 2 unchanged' apply -prefix plain/ plain -prune -check
+ctl put plain/.raftctl-draft.2 value
+gives 2 'draft.2 .*reserved for temporary files' export -prefix plain/ plain
+ctl del plain/.raftctl-draft.2
 ctl put plain/sub/Upper value
 touch -d @1000 plain
 gives 0 'Exported 3 keys' export -prefix plain/ plain
@@ -367,11 +388,15 @@ ignoring_case() {
 for key in DB/a DB/b Port db/c port z; do ctl put case/$key $key; done
 gives 0 '^Exported 6 keys\.$' export -prefix case/ sensitive
 for round in first second; do
-    matches "the $round export names the collisions" 'case/db/c is skipped.*case/port is skipped.*lacks 2 keys.*status 2' \
+    before=$(find folded -type f 2>/dev/null)
+    matches "the $round export names the collisions" 'case/db/c is skipped.*case/port is skipped.*lack 2 keys.*status 2' \
         "$(ignoring_case export -prefix case/ folded)"
+    equals "and writes nothing" "files: $before" "files: $(find folded -type f)"
+    matches "-force accepts them" 'Exported 4 keys, and skipped 2.*status 0' "$(ignoring_case export -prefix case/ folded -force)"
     equals "and merges nothing" DB/aDB/bPortz "$(cat folded/{DB/*,Port,z})"
+    rm folded/z
 done
-matches "-force accepts them" 'Exported 4 keys, and skipped 2.*status 0' "$(ignoring_case export -prefix case/ folded -force)"
+ignoring_case export -prefix case/ folded -force=unusable >>raftctl.log
 matches "both keys of a collision are named" 'case/db/c is .*key case/DB/.*case/port is .*key case/Port' \
     "$(ignoring_case export -prefix case/ folded)"
 matches "apply -prune keeps the keys that export has skipped" '4 unchanged, 2 skipped.*status 0' \
@@ -384,8 +409,10 @@ in_lower_case() {
 for key in kind/A kind/a/x lone/Dir/Host lone/same; do ctl put $key value; done
 for round in first second; do
     matches "the $round export to a lower-case mount names both keys" \
-        'case/DB/a is .*key case/db/c.*case/Port is .*key case/port.*lacks 3 keys.*status 2' \
+        'case/DB/a is .*key case/db/c.*case/Port is .*key case/port.*lack 3 keys.*status 2' \
         "$(in_lower_case export -prefix case/ lower)"
+    [ $round = second ] || prints_nothing "and writes nothing" ls -A lower
+    in_lower_case export -prefix case/ lower -force=unusable >>raftctl.log
     equals "each file has the value of the key that is spelled like it" db/cportz "$(cat lower/{db/*,port,z})"
     matches "the $round export to a lower-case mount accepts upper case" $'Exported 2 keys.\nstatus 0' \
         "$(in_lower_case export -prefix lone/ lone-lower)"

@@ -34,6 +34,8 @@ gives 0 'Exported 7 keys' export -prefix app/ -- -plain
 gives 64 'only with -follow' export -prefix app/ files -prune
 gives 64 'cannot be combined' export -prefix app/ files -follow -at 1
 gives 1 'no key begins with typo/' export -prefix typo/ files -follow
+gives 1 'no key begins with typo/' export -prefix typo/ files -follow -force=prefix,unusable
+gives 1 'no key begins with typo$' export -prefix typo files -follow -force
 gives 127 'No such file' export -prefix app/ unused -follow -- ./none
 
 follow files -prune
@@ -41,7 +43,12 @@ eventually "the command runs after the first export" 5 holds reloads 1
 ctl put app/version <source/version
 ctl put app/session 1 -ttl 1h
 reports 'app/session is skipped'
-ctl del app/session
+for n in {10..39}; do ctl put "app/session$n" 1 -ttl 1h; done
+reports 'app/session39 is skipped'
+equals "a key with a TTL is logged once" 1 "$(grep -c 'app/session is skipped' out.log)"
+gives 2 'app/session cannot be exported.*31 keys.*-include-ttl or -skip-ttl' export -prefix app/ refused -follow -force
+check "only a running export goes on" test ! -e refused
+ctl del -prefix app/session -yes -force >/dev/null
 for ((n = 0; n < ${RAFTD_TEST_KEYS:-3000}; n++)); do echo $n >source/many/$n; done
 publish 2
 eventually "it runs once for an apply, and not for unchanged files" 10 holds reloads '1 2'
@@ -82,6 +89,13 @@ unfollow
 
 touch source/kept
 publish 5
+truncate -s 1 files/.raftctl-manifest.[0-9a-f]*
+gives 2 'manifest in files is corrupt.*-force=incomplete' export -prefix app/ files -follow -prune -force=empty,unusable
+check "a corrupt manifest stops the export before it writes" test ! -e files/version
+follow files -prune -force=incomplete
+eventually "unless that is accepted" 5 holds reloads 5
+unfollow
+rm files/version
 follow files
 eventually "an export without -prune starts" 5 holds reloads 5
 rm source/kept
