@@ -271,6 +271,11 @@ void directory_close(struct directory *f)
     close(f->fd);
 }
 
+bool directory_was_empty(const struct directory *f)
+{
+    return f->count == 0 && json_object_size(f->subdirectories) == 0;
+}
+
 /* ---- the way to a file ---- */
 
 enum missing_directories { ARE_AN_ERROR, ARE_MADE };

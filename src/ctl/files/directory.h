@@ -66,6 +66,8 @@ int directory_compare_beginning(struct view beginning, const char *name);
  * nothing. */
 void directory_open(struct directory *f, const char *path, struct directory_filter filter);
 void directory_close(struct directory *f);
+/* Returns whether the listing has neither entries nor subdirectories. */
+bool directory_was_empty(const struct directory *f);
 /* Returns an entry that equals `beginning` by directory_compare_beginning, or NULL. */
 const struct directory_entry *directory_find_entry(const struct directory *f, struct view beginning);
 /* Returns the file's full path, escaped for a terminal. The result is valid until the next call. */

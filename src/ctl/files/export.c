@@ -324,6 +324,8 @@ static bool mark_for_removal(struct exporting *e, struct view obstacle)
 /* Returns false, and skips the key, if another key or an entry has its path. */
 static bool check_path(struct exporting *e, const struct record *r, struct view name)
 {
+    if (directory_was_empty(&e->directory))
+        return true;
     const struct view obstacle = directory_find_obstacle(&e->directory, name);
     const struct view alias = directory_find_alias(&e->directory, name);
     const bool is_alias_of_key = alias.size > 0 && spellings_find(&e->spellings, alias) != NULL;
