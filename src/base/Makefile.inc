@@ -71,6 +71,8 @@ libbase_a_SOURCES = \
 	src/base/thread.h \
 	src/base/timestamp.c \
 	src/base/timestamp.h \
+	src/base/unicode.c \
+	src/base/unicode.h \
 	src/base/upload_destination.c \
 	src/base/upload_destination.h \
 	src/base/yaml_syntax.c \

@@ -13,7 +13,6 @@ void api_syntax_check_yaml(struct exchange *x)
 
     if (!body_receive_value(x))
         return;
-    /* The limits of the check do not recognize UTF-16. */
     if (!text_is_utf8(x->request->body.received)) {
         response_send_invalid(x->request, "the body must be UTF-8 text");
         return;

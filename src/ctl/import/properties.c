@@ -3,6 +3,7 @@
 #include <err.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
 #include "ctl/limits.h"
@@ -101,7 +102,7 @@ static void parse_unicode(struct parser *p, struct cursor *c, struct bytes *out)
                      "a backslash and u need four hexadecimal digits: add them, or double the backslash");
     struct cursor after_pair = *c;
     (void)parse_unit(&after_pair, &units[1]);
-    if (source_append_utf16(out, units) == 2)
+    if (unicode_append_units(out, units) == 2)
         *c = after_pair;
 }
 

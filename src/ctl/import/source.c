@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/spool.h"
 #include "ctl/io/visible.h"
@@ -70,51 +71,6 @@ void source_refuse(const struct source *s, size_t line, const char *format, ...)
     exit(EXIT_REFUSED);
 }
 
-/* ---- UTF-16 [RFC 2781]. iconv(3) needs modules that the container image lacks. ---- */
-
-#define HIGH_SURROGATE 0xd800u
-#define LOW_SURROGATE  0xdc00u
-#define SURROGATE_MASK 0xfc00u
-
-/* `text` begins with a byte-order mark. Returns 0 if it has no complete code unit at the offset. */
-static uint32_t unit_at(struct view text, size_t offset)
-{
-    if (offset + 2 > text.size)
-        return 0;
-    const uint32_t first = text.data[offset], second = text.data[offset + 1];
-    return text.data[0] == 0xfe ? first << 8 | second : second << 8 | first;
-}
-
-static void append_utf8(struct bytes *out, uint32_t character)
-{
-    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
-    int following = (character >= 0x80) + (character >= 0x800) + (character >= 0x10000);
-
-    bytes_append_char(out, (char)(lead[following] | character >> 6 * following));
-    while (following-- > 0)
-        bytes_append_char(out, (char)(0x80 | (character >> 6 * following & 0x3f)));
-}
-
-size_t source_append_utf16(struct bytes *out, const uint32_t units[2])
-{
-    if ((units[0] & SURROGATE_MASK) == HIGH_SURROGATE && (units[1] & SURROGATE_MASK) == LOW_SURROGATE) {
-        append_utf8(out, 0x10000 + ((units[0] - HIGH_SURROGATE) << 10) + (units[1] - LOW_SURROGATE));
-        return 2;
-    }
-    append_utf8(out, units[0]);
-    return 1;
-}
-
-/* Invalid input results in invalid UTF-8 or a NUL, which set_text then reports with its line. */
-static void convert_utf16(struct bytes *out, struct view text)
-{
-    for (size_t offset = 0; offset < text.size;) {
-        const uint32_t units[] = {unit_at(text, offset), unit_at(text, offset + 2)};
-
-        offset += 2 * source_append_utf16(out, units);
-    }
-}
-
 /* ---- ISO 8859-1 ---- */
 
 /* A UTF-8 sequence indicates mixed encodings, and a C1 control character a Windows code page. */
@@ -134,7 +90,7 @@ static bool is_latin1(struct view text)
 static void convert_latin1(struct bytes *out, struct view text)
 {
     for (size_t i = 0; i < text.size; i++)
-        append_utf8(out, text.data[i]);
+        unicode_append_character(out, text.data[i]);
 }
 
 /* ---- the text ---- */
@@ -175,11 +131,8 @@ void source_open(struct source *s, const char *path, enum source_encodings encod
         errx(EXIT_REFUSED, "nothing was written: %s is larger than %u MiB: split it", s->name, IMPORT_TEXT_MAX_MIB);
     spool_map(&file);
 
-    struct view text = file.content;
-    if (view_starts_with(text, view_of_text("\xff\xfe")) || view_starts_with(text, view_of_text("\xfe\xff"))) {
-        convert_utf16(&converted, text);
-        text = bytes_view(&converted);
-    } else if (encodings == SOURCE_ALSO_LATIN1 && is_latin1(text)) {
+    struct view text = unicode_as_utf8(file.content, &converted);
+    if (encodings == SOURCE_ALSO_LATIN1 && converted.size == 0 && is_latin1(text)) {
         warnx("warning: the file is not UTF-8, and is read as ISO 8859-1; convert any other encoding with iconv");
         convert_latin1(&converted, text);
         text = bytes_view(&converted);

@@ -42,10 +42,6 @@ void source_warn(const struct source *s, size_t line, const char *format, ...);
 [[gnu::format(printf, 3, 4), noreturn]]
 void source_refuse(const struct source *s, size_t line, const char *format, ...);
 
-/* Appends the first character of two UTF-16 code units as UTF-8, and returns the number of units
- * that it has. An unpaired surrogate results in invalid UTF-8. */
-size_t source_append_utf16(struct bytes *out, const uint32_t units[2]);
-
 /* Advances by `size` bytes, and returns them. */
 struct view cursor_take(struct cursor *c, size_t size);
 /* Advances past any number of the `characters`, and returns them. */

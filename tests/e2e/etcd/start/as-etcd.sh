@@ -63,6 +63,7 @@ refuses ':2: invalid YAML' --config-file <(printf 'name: a\n b: c\n')
 refuses 'larger than 1048576 bytes' --config-file /dev/zero
 refuses 'more than 10000 keys' --config-file <(seq -f 'k%g: a' 20000)
 refuses 'TAG directives' --config-file <(printf '%%TAG ! %02000d\n--- {}' 0)
+refuses 'TAG directives' --config-file <(printf '%%TAG ! %02000d\n--- {}' 0 | iconv -t UTF-16)
 refuses ':1: expected YAML' --config-file <(echo ETCD_NAME=a)
 RAFTD_BACKUP_DIR=data/backups refuses 'is inside DATADIR' --data-dir data
 RAFTD_TLS_CERT=cert.pem refuses 'RAFTD_TLS_CERT requires an https' --name a
