@@ -1,25 +1,47 @@
 /* Parses the output of etcdctl get -w json, which is also the response of /v3/kv/range:
  * {"header":{...},"kvs":[{"key":"YXBwL3BvcnQ=","mod_revision":3,"value":"ODA="}, ...],"count":1}.
  * etcd omits every field that is empty or zero. */
-#include <jansson.h>
-
-#include "ctl/client/fields.h"
 #include "ctl/import/import.h"
+#include "ctl/io/json_events.h"
 #include "wire/base64.h"
 
 #define ADVICE "use the output of etcdctl get --prefix PREFIX -w json"
 
+/* The names in the first two levels of a text, as far as they identify etcd's output. */
+struct outline {
+    size_t top_names;
+    bool is_in_header, has_kvs, has_cluster_id, has_raft_term;
+};
+
+static void note_name(struct outline *o, struct view name, size_t depth)
+{
+    if (depth == 1) {
+        o->top_names++;
+        o->is_in_header = view_equal(name, view_of_text("header"));
+        o->has_kvs |= view_equal(name, view_of_text("kvs"));
+    } else if (depth == 2 && o->is_in_header) {
+        o->has_cluster_id |= view_equal(name, view_of_text("cluster_id"));
+        o->has_raft_term |= view_equal(name, view_of_text("raft_term"));
+    }
+}
+
+/* This builds no document, because the limits of a tree would not apply to it. */
 bool import_is_etcd(const struct source *s)
 {
-    if (strstr(s->text, "\"raft_term\"") == NULL) /* most files are not parsed twice */
-        return false;
+    struct outline o = {};
+    struct json_events events;
+    enum json_event event;
 
-    json_auto_t *root = json_loads(s->text, JSON_DECODE_INT_AS_REAL, NULL);
-    const json_t *header = json_object_get(root, "header");
-
-    if (!field_exists(header, "cluster_id") || !field_exists(header, "raft_term"))
+    if (strstr(s->text, "\"raft_term\"") == NULL) /* most files are not read twice */
         return false;
-    return field_exists(root, "kvs") || json_object_size(root) == 1;
+    json_events_init(&events, s->text);
+    do {
+        event = json_events_next(&events);
+        if (event == JSON_EVENT_NAME)
+            note_name(&o, bytes_view(&events.text), json_events_depth(&events));
+    } while (event != JSON_EVENT_END && event != JSON_EVENT_FAULT);
+    json_events_clear(&events);
+    return o.has_cluster_id && o.has_raft_term && (o.has_kvs || o.top_names == 1);
 }
 
 /* Returns an empty scalar if the entry lacks the field. */

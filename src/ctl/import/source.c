@@ -73,10 +73,11 @@ void source_refuse(const struct source *s, size_t line, const char *format, ...)
 
 /* ---- ISO 8859-1 ---- */
 
-/* A UTF-8 sequence indicates mixed encodings, and a C1 control character a Windows code page. */
+/* A UTF-8 sequence indicates mixed encodings, a C1 control character a Windows code page, and a NUL
+ * UTF-16. */
 static bool is_latin1(struct view text)
 {
-    if (text_is_utf8(text))
+    if (memchr(text.data, '\0', text.size) != NULL)
         return false;
     for (size_t i = 0; i < text.size; i++) {
         if (text.data[i] >= 0x80 && text.data[i] < 0xa0)
@@ -95,28 +96,6 @@ static void convert_latin1(struct bytes *out, struct view text)
 
 /* ---- the text ---- */
 
-static void set_text(struct source *s, struct view rest)
-{
-    size_t line = 1;
-
-    (void)text_skip(&rest, TEXT_BYTE_ORDER_MARK);
-    s->text = xcalloc(rest.size + 1, 1);
-    for (char *out = s->text; rest.size > 0;) {
-        size_t size = text_utf8_length(rest);
-
-        if (size == 0 || rest.data[0] == '\0')
-            source_refuse(s, line, "this is not UTF-8 text: save the file as UTF-8, or convert it with iconv");
-        if (rest.data[0] == '\r' || rest.data[0] == '\n') {
-            size = view_starts_with(rest, view_of_text("\r\n")) ? 2 : 1;
-            *out++ = '\n';
-            line++;
-        } else {
-            out = mempcpy(out, rest.data, size);
-        }
-        rest = view_of(rest.data + size, rest.size - size);
-    }
-}
-
 void source_open(struct source *s, const char *path, enum source_encodings encodings)
 {
     bytes_auto_t converted = {.limit = BYTES_NO_LIMIT};
@@ -131,42 +110,19 @@ void source_open(struct source *s, const char *path, enum source_encodings encod
         errx(EXIT_REFUSED, "nothing was written: %s is larger than %u MiB: split it", s->name, IMPORT_TEXT_MAX_MIB);
     spool_map(&file);
 
-    struct view text = unicode_as_utf8(file.content, &converted);
-    if (encodings == SOURCE_ALSO_LATIN1 && converted.size == 0 && is_latin1(text)) {
+    size_t invalid_line = 0;
+    s->text = plain_text_new(file.content, &invalid_line);
+    if (s->text == NULL && encodings == SOURCE_ALSO_LATIN1 && is_latin1(file.content)) {
         warnx("warning: the file is not UTF-8, and is read as ISO 8859-1; convert any other encoding with iconv");
-        convert_latin1(&converted, text);
-        text = bytes_view(&converted);
+        convert_latin1(&converted, file.content);
+        s->text = plain_text_new(bytes_view(&converted), &invalid_line);
     }
-    set_text(s, text);
+    if (s->text == NULL)
+        source_refuse(s, invalid_line, "this is not UTF-8 text: save the file as UTF-8, or convert it with iconv");
     spool_close(&file);
 }
 
 void source_close(struct source *s)
 {
     free(s->text);
-}
-
-/* ---- cursors ---- */
-
-struct view cursor_take(struct cursor *c, size_t size)
-{
-    const struct view taken = view_of(c->at, size);
-
-    for (size_t i = 0; i < size; i++)
-        c->line += c->at[i] == '\n';
-    c->at += size;
-    return taken;
-}
-
-struct view cursor_take_any(struct cursor *c, const char *characters)
-{
-    return cursor_take(c, strspn(c->at, characters));
-}
-
-bool cursor_skip(struct cursor *c, const char *word)
-{
-    if (strncmp(c->at, word, strlen(word)) != 0)
-        return false;
-    cursor_take(c, strlen(word));
-    return true;
 }

@@ -7,23 +7,17 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "ctl/io/plain_text.h"
 
 enum source_encodings { SOURCE_UNICODE, SOURCE_ALSO_LATIN1 };
 
 struct source {
     const char *name;
-    /* Valid UTF-8 without a byte-order mark. Lines end with LF, and the only NUL is at the end. */
-    char *text;
+    char *text; /* a plain text (plain_text.h) */
     size_t error_count; /* the number of errors that source_error has printed */
     size_t error_line;  /* the line of the last of those errors */
     /* If not NULL, the first source_error prints this message instead of its own, and exits. */
     const char *wrong_format;
-};
-
-/* A position in a source's text. */
-struct cursor {
-    const char *at;
-    size_t line; /* the first line is 1 */
 };
 
 /* Reads the file, or standard input for "-". Exits unless it is text in UTF-8, or in UTF-16 with a
@@ -41,12 +35,5 @@ void source_exit_if_invalid(const struct source *s);
 void source_warn(const struct source *s, size_t line, const char *format, ...);
 [[gnu::format(printf, 3, 4), noreturn]]
 void source_refuse(const struct source *s, size_t line, const char *format, ...);
-
-/* Advances by `size` bytes, and returns them. */
-struct view cursor_take(struct cursor *c, size_t size);
-/* Advances past any number of the `characters`, and returns them. */
-struct view cursor_take_any(struct cursor *c, const char *characters);
-/* Advances past `word`, or returns false if it does not follow. */
-bool cursor_skip(struct cursor *c, const char *word);
 
 #endif

@@ -20,6 +20,8 @@ struct parser {
     size_t line;    /* where the event starts */
     unsigned depth; /* of the event, even in a document that is skipped */
     struct definitions anchors;
+    const char *at;  /* a position in the text that is not after the event */
+    size_t at_index; /* the number of characters before it */
 };
 
 [[noreturn]]
@@ -195,22 +197,25 @@ static const struct tree_node *parse_alias(const struct parser *p)
     return tree_new_node(p->tree, TREE_MAPPING, p->line);
 }
 
-/* In "&a:b c" the anchor is a:b, but libyaml ends it after the a, and returns the value ":b c". */
-static void check_anchor(const struct parser *p, const yaml_char_t *anchor)
+/* libyaml counts characters, not bytes. */
+static const char *text_at_event(struct parser *p)
 {
-    if (!is_plain(&p->event))
-        return;
+    for (; p->at_index < p->event.start_mark.index; p->at_index++)
+        p->at += text_utf8_length(view_of(p->at, strnlen(p->at, sizeof(uint32_t))));
+    return p->at;
+}
 
-    const char first = (char)text_of(&p->event).data[0];
-    if (first != ':' && first != '?')
-        return;
+/* In "&a:b c" the anchor is a:b, but libyaml ends it after the a, and returns the value ":b c". */
+static void check_anchor(struct parser *p, const yaml_char_t *anchor)
+{
+    struct cursor c = {.at = text_at_event(p)};
 
-    const size_t size = strlen((const char *)anchor) + sizeof "&:";
-    char *joined = xmalloc(size);
-    snprintf(joined, size, "&%s%c", anchor, first);
-    if (strstr(p->tree->source.text, joined) != NULL)
+    if (!is_plain(&p->event) || text_of(&p->event).size == 0)
+        return;
+    if (!cursor_skip(&c, "&") || !cursor_skip(&c, (const char *)anchor))
+        return;
+    if (*c.at == ':' || *c.at == '?')
         source_error(&p->tree->source, p->line, "use only letters, digits, - and _ in the name of an anchor");
-    free(joined);
 }
 
 static const struct tree_node *parse_node(struct parser *p, unsigned depth)
@@ -235,7 +240,7 @@ static const struct tree_node *parse_node(struct parser *p, unsigned depth)
 
 const struct tree_node *import_parse_yaml(struct tree *t)
 {
-    struct parser p = {.tree = t};
+    struct parser p = {.tree = t, .at = t->source.text};
     const struct tree_node *root = NULL;
     const size_t excess_line = yaml_syntax_find_excess_directive(view_of_text(t->source.text));
     uint64_t documents = 0;

@@ -230,6 +230,7 @@ END
 refuses_each yaml <<'END'
 1|name of an anchor|a: &x:y hunter2
 1|name of an anchor|a: &x?y hunter2
+2|name of an anchor|é😀: &x 1\nb: &x:y hunter2
 1|tag.*line 2: .*tag|a: !x 1\nb: !y 2
 3|second YAML document.*-document|a: 1\n---\nb: 2
 1|alias is undefined|a: *hunter2
@@ -244,7 +245,7 @@ refuses_each yaml <<'END'
 2|remove the character|a: é\nb: \x01
 END
 
-imports yaml 'a=":y"' <<<'a: &x :y'
+imports yaml 'a=":y"' <<<'a: &x :y # unlike &x:y'
 printf '%s\n' --- 'a: !x [1]' --- --- 'b: 2' --- 'c: 3' >profiles.yml
 gives 0 $'^b\nThis would' import -all -format yaml -document 2 -dry-run profiles.yml
 gives 2 'lower -document' import -all -format yaml -document 4 profiles.yml
