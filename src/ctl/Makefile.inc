@@ -228,6 +228,8 @@ raftctl_SOURCES = \
 	src/ctl/key_sets/siblings.h \
 	src/ctl/key_sets/syntax.c \
 	src/ctl/key_sets/syntax.h \
+	src/ctl/key_sets/template.c \
+	src/ctl/key_sets/template.h \
 	src/ctl/key_sets/undo_offer.c \
 	src/ctl/key_sets/undo_offer.h \
 	src/ctl/keys/copy.c \

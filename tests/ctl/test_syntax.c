@@ -1,4 +1,4 @@
-/* The warning for a value that lacks the format of its key's name. */
+/* The check for a value that lacks the format of its key's name. */
 #include <stdcountof.h>
 
 #include "../suite.h"
@@ -17,12 +17,18 @@ static struct why fault_of(const char *key, struct view value)
 START_TEST(a_fault_has_its_line_and_never_quotes_the_value)
 {
     static const char *const rows[][3] = {
-        {"a.json", "{\n\"a\": hunter2\n}", "not valid JSON, at line 2: invalid token"},
-        {"A.JSON", "{\r\n\"a\": 1,\r\n}", "not valid JSON, at line 3: string or '}' expected"},
-        {"a.json", "{} \"hunter2\"", "not valid JSON, at line 1: end of file expected"},
-        {"a.json", "[\"hunter2", "not valid JSON, at line 1: premature end of input"},
-        {"a.json", "", "not valid JSON, at line 1: unexpected token near end of file"},
-        {"a.json", "\xff\xfe{", "not valid JSON, at line 1: it is UTF-16; save it as UTF-8"},
+        {"a.json", "{\n\"a\": hunter2\n}", "not valid JSON, at line 2: put the value in double quotes"},
+        {"A.JSON", "{\r\n\"a\": 1,\r\n,}", "not valid JSON, at line 3: put the name in double quotes"},
+        {"a.json", "{} \"hunter2\"", "not valid JSON, at line 1: remove the text after the document"},
+        {"a.json", "[1}", "not valid JSON, at line 1: add the missing comma or closing bracket"},
+        {"a.json", "", "not valid JSON, at line 1: the text ends too early; check that it is complete"},
+        {"a.json", "\xff\xfe{", "not valid JSON, at line 1: it is not UTF-8 or UTF-16 text"},
+        /* Actions within strings do not make a file a template. */
+        {"a.json", "{\"a\": \"{{ b }} ${c}\",",
+         "not valid JSON, at line 1: the text ends too early; check that it is complete"},
+        {"a.yml", "a: \"{{ b }}\"\nc: |\n  {% if\n  d %}\n  e\nf: [1",
+         "not valid YAML, at line 7: did not find expected ',' or ']'"},
+        {"a.yml", "a: ${{ b }}\n c: 1", "not valid YAML, at line 2: mapping values are not allowed in this context"},
         {"a.yaml", "a: 1\nhunter2\n\nc: 2", "not valid YAML, at line 2: could not find expected ':'"},
         {"a.yml", "a: 1\nb: \"hunter2\nc: 2\n", "not valid YAML, at line 2: found unexpected end of stream"},
         {"a.yml", "a:\r\n\tb: 1", "not valid YAML, at line 2: found character that cannot start any token"},
@@ -45,6 +51,21 @@ START_TEST(valid_values_and_other_names_have_no_fault)
         {"a.json", "7"},
         {"a.json", "[98765432109876543210, \"\\u0000\", 1e999]"},
         {"a.json", "{\"\\u0000\": 1}"},
+        {"a.json", "// a\n{\"b\": [1,], /* c */}"},
+        {"a.json", "{\"a\": {{ .A }}}"},
+        {"a.json", "{\"a\": \"{{ env \"A\" }}\"}"},
+        {"a.json", "[{% for a in b %}\"{{ a }}\",{% endfor %}]"},
+        {"a.json", "{\"a\": ${A}}"},
+        {"a.json", "{\"a\": $A}"},
+        {"a.yaml", "{{- if .Values.a }}\nb: 1\n{{- end }}\n"},
+        {"a.yaml", "a: 1\n{{ if .B }}\nb: 2\n{{ end }}\n"},
+        {"a.yaml", "{{/*\nA comment.\n*/}}\na: 1"},
+        {"a.yaml", "a: {{ .B }}-c"},
+        {"a.yaml", "{# a #}\nb: 1"},
+        {"a.yaml", "a: 1\n<% if b %>\nc: 2\n<% end %>"},
+        {"a.yaml", "a:\n%{ for b in c ~}\n- ${b}\n%{ endfor ~}"},
+        {"a.yaml", "a: @project.version@"},
+        {"a.yaml", "a: %kernel.debug%"},
         {"a.yaml", ""},
         {"a.yaml", "\xef\xbb\xbf"
                    "a: 1\r\nb: 2\r\n"},
@@ -67,7 +88,6 @@ START_TEST(the_check_ends_at_its_limits)
 {
     /* The key, the beginning of the value, a part that is repeated, and the end. */
     static const char *const rows[][4] = {
-        {"a.json", "", "[", ""},
         {"a.yaml", "", "[", ""},
         {"a.yaml", "", "%TAG ! !\n", ""},
         {"a.yaml", "", "%TAG ! !\r", ""},
@@ -91,6 +111,28 @@ START_TEST(the_check_ends_at_its_limits)
 }
 END_TEST
 
+static struct why fault_in_utf16(const char *key, struct view ascii)
+{
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&value, "\xff\xfe");
+    for (size_t i = 0; i < ascii.size; i++)
+        bytes_append(&value, (uint8_t[]){ascii.data[i], 0}, 2);
+    return fault_of(key, bytes_view(&value));
+}
+
+START_TEST(utf16_is_checked_like_utf8)
+{
+    const struct why valid = fault_in_utf16("a.json", view_of_text("{\"a\": 1}"));
+    const struct why template = fault_in_utf16("a.yaml", view_of_text("{{- if .A }}\r\nb: 1"));
+    const struct why broken = fault_in_utf16("a.json", view_of_text("{\r\n\"a\" 1}"));
+
+    ck_assert_str_eq(valid.text, "");
+    ck_assert_str_eq(template.text, "");
+    ck_assert_str_eq(broken.text, "not valid JSON, at line 2: add a colon after the name");
+}
+END_TEST
+
 START_TEST(only_the_directives_of_one_document_count)
 {
     bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
@@ -104,4 +146,4 @@ START_TEST(only_the_directives_of_one_document_count)
 END_TEST
 
 TEST_MAIN("syntax", a_fault_has_its_line_and_never_quotes_the_value, valid_values_and_other_names_have_no_fault,
-          the_check_ends_at_its_limits, only_the_directives_of_one_document_count)
+          the_check_ends_at_its_limits, utf16_is_checked_like_utf8, only_the_directives_of_one_document_count)

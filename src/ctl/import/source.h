@@ -13,7 +13,7 @@ enum source_encodings { SOURCE_UNICODE, SOURCE_ALSO_LATIN1 };
 
 struct source {
     const char *name;
-    char *text; /* a plain text (plain_text.h) */
+    char *text;         /* a plain text (plain_text.h) */
     size_t error_count; /* the number of errors that source_error has printed */
     size_t error_line;  /* the line of the last of those errors */
     /* If not NULL, the first source_error prints this message instead of its own, and exits. */
