@@ -51,9 +51,10 @@ static const struct subcommand subcommands[] = {
      .run = run_put,
      .min_operands = 1,
      .max_operands = 2,
-     .options = {OPTION_TTL, OPTION_IF_ETAG, OPTION_IF_ABSENT},
+     .options = {OPTION_TTL, OPTION_IF_ETAG, OPTION_IF_ABSENT, OPTION_FORCE},
      .traits = READS_INPUT,
-     .usage = "KEY [VALUE | -] [-ttl TIME] [-if-etag N | -if-absent]",
+     .usage = "KEY [VALUE | -] [-ttl TIME] [-if-etag N | -if-absent]\n"
+              "                    [-force]",
      .summary = "Writes a key. The value defaults to standard input.",
      .example = "raftctl put app/colour blue"},
     {.name = "get",
@@ -159,9 +160,10 @@ static const struct subcommand subcommands[] = {
      .min_operands = 1,
      .max_operands = 1,
      .options = {OPTION_PREFIX, OPTION_ALL, OPTION_FORMAT, OPTION_DOCUMENT, OPTION_PRUNE, OPTION_DIFF,
-                 OPTION_SHOW_SECRETS, OPTION_YES, OPTION_DRY_RUN, OPTION_FORCE},
-     .usage = "{FILE | -} [-dry-run]\n"
-              "                       [{-prefix PREFIX | -all} -format FORMAT [-force]\n"
+                 OPTION_SHOW_SECRETS, OPTION_YES, OPTION_DRY_RUN, OPTION_FORCE, OPTION_INCLUDE_TTL, OPTION_SKIP_TTL},
+     .usage = "{FILE | -} [-dry-run] [-force]\n"
+              "                       [{-prefix PREFIX | -all} -format FORMAT\n"
+              "                       [-include-ttl | -skip-ttl]\n"
               "                       [-document N] [-prune [-diff] [-show-secrets] [-yes]]]",
      .summary = "Writes keys from JSON Lines or a configuration file.",
      .example = "raftctl import app.jsonl"},

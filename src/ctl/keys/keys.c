@@ -5,21 +5,23 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/text.h"
+#include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-#include "ctl/io/shell.h"
 #include "ctl/key_sets/from.h"
 #include "ctl/key_sets/syntax.h"
-#include "ctl/key_sets/undo_offer.h"
 #include "ctl/limits.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/record.h"
 
 #define JSON_LIST_BEGIN "{\"items\":["
+#define EMPTY_INPUT     "the input is empty or blank, and "
+#define EMPTY_ADVICE    "to empty the key, give the value ''"
 
 static bool asks_for_past(const struct arguments *args)
 {
@@ -168,24 +170,25 @@ int run_ls(struct ctl *ctl)
     return EXIT_DONE;
 }
 
-/* Sends a PUT or DELETE of the key that is the first operand, with the options that are given. */
-static void write_key(struct ctl *ctl, const char *method, struct view value)
+/* Returns a PUT or DELETE of the key, with the options that are given. */
+static struct request write_request(const struct arguments *args, const char *method, const struct operand *key)
 {
-    const struct arguments *args = &ctl->args;
-    struct operand key = operand_parse(args->operands[0]);
-    struct request r = {.http = {.method = method, .body = value}, .at_most_once = true};
+    struct request r = {.http.method = method, .at_most_once = true};
 
     if (args->ttl_ms != 0)
-        http_set_path(&r.http, "/db/%s?ttl=%" PRIu64 "ms", key.encoded, args->ttl_ms);
+        http_set_path(&r.http, "/db/%s?ttl=%" PRIu64 "ms", key->encoded, args->ttl_ms);
     else
-        http_set_path(&r.http, "/db/%s", key.encoded);
+        http_set_path(&r.http, "/db/%s", key->encoded);
     if (args->if_etag != 0)
         http_set_if_match(&r.http, args->if_etag);
     if (args->if_absent)
         http_set_if_absent(&r.http);
-    request_key(ctl, &r, &key);
-    http_request_clear(&r.http);
-    operand_clear(&key);
+    return r;
+}
+
+static bool has_input(const struct arguments *args)
+{
+    return args->operand_count == 1 || strcmp(args->operands[1], "-") == 0;
 }
 
 static void read_input(struct bytes *value)
@@ -212,68 +215,90 @@ static bool is_blank(struct view value)
     return text_trim(value, " \t\r\n").size == 0;
 }
 
-/* The write has succeeded, so a failure of these requests is no error. If the old value cannot be
- * read, for lack of permission or history, it is assumed not to have been empty. */
-static void warn_of_emptied_key(struct ctl *ctl, const struct operand *key, uint64_t revision)
+/* Reads the key, and objects unless blank input may replace it. Returns true if it has made `put`
+ * conditional on what it has read. */
+static bool protect_value(struct ctl *ctl, const struct operand *key, struct request *put)
 {
-    struct request get = {.reads_past = true};
-    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
+    const struct arguments *args = &ctl->args;
+    struct client *client = &ctl->client;
+    struct request get = {};
 
-    http_set_path(&get.http, "/db/%s?at=%" PRIu64, key->encoded, revision - 1);
-    const bool has_old_value = client_request(&ctl->client, &get) == OUTCOME_DONE;
+    http_set_path(&get.http, "/db/%s", key->encoded);
+    const enum outcome outcome = client_request(client, &get);
     http_request_clear(&get.http);
-    if (has_old_value && is_blank(bytes_view(&ctl->client.body)))
-        return;
-    bytes_printf(&text, "raftctl: warning: the input was empty, and has overwritten %s.", key->encoded);
-    bytes_append_char(&text, '\0');
-    const bool can_undo = undo_offer(ctl, stderr, (const char *)text.data, (long)revision, NULL);
-
-    if (has_old_value && !can_undo) {
-        bytes_reset(&text);
-        shell_quote(&text, key->encoded);
-        fprintf(stderr, "To see the old value: %s get -at %" PRIu64 " -- %.*s\n", ctl->args.invocation, revision - 1,
-                (int)text.size, text.data);
+    if (client->response.status == HTTP_FORBIDDEN) { /* a condition would be forbidden, too */
+        consent_object_unless_forced(args, PROBLEM_EMPTY, EMPTY_INPUT "might replace a value of %s (%s): " EMPTY_ADVICE,
+                                     key->encoded, client->response.why.text);
+        return false;
     }
+    if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
+        client_exit(client, outcome);
+    if (args->if_etag != 0 && args->if_etag != client->response.etag) /* the write will fail */
+        return false;
+    if (outcome == OUTCOME_DONE && !is_blank(bytes_view(&client->body))) {
+        consent_object_unless_forced(args, PROBLEM_EMPTY, EMPTY_INPUT "would replace the value of %s: " EMPTY_ADVICE,
+                                     key->encoded);
+        return false;
+    }
+    if (outcome == OUTCOME_DONE)
+        http_set_if_match(&put->http, client->response.etag);
+    else
+        http_set_if_absent(&put->http);
+    return args->if_etag == 0;
 }
 
-/* A failed filter in "get KEY | filter | put KEY" gives empty input. An empty operand is assumed to
- * be deliberate. */
-static void warn_of_broken_value(struct ctl *ctl, const char *operand, struct view value)
+/* A failed filter in "get KEY | filter | put KEY" gives blank input. An empty operand is assumed to
+ * be deliberate. Returns false if the key has changed between the check and the write. */
+static bool try_put(struct ctl *ctl, const struct operand *key, struct view value)
 {
-    struct operand key = operand_parse(ctl->args.operands[0]);
-    const struct record pair = {.key = view_of(key.decoded, key.decoded_size), .value = value};
-    const bool has_replaced = ctl->client.response.status != HTTP_CREATED;
-    struct why fault;
+    const struct arguments *args = &ctl->args;
+    struct request put = write_request(args, "PUT", key);
+    const bool may_lose_value = has_input(args) && is_blank(value) && !args->if_absent;
+    const bool has_own_condition = may_lose_value && protect_value(ctl, key, &put);
 
-    if (syntax_find_fault(&pair, &fault))
-        syntax_warn(pair.key, &fault);
-    if (is_blank(value) && has_replaced && strcmp(operand, "-") == 0)
-        warn_of_emptied_key(ctl, &key, ctl->client.response.etag);
-    operand_clear(&key);
+    syntax_object_to_fault(args, &(struct record){.key = view_of(key->decoded, key->decoded_size), .value = value});
+    consent_exit_if_objected();
+    put.http.body = value;
+    const enum outcome outcome = client_request(&ctl->client, &put);
+    http_request_clear(&put.http);
+    if (has_own_condition && ctl->client.response.status == HTTP_PRECONDITION_FAILED)
+        return false;
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+    return true;
 }
 
 int run_put(struct ctl *ctl)
 {
-    const char *operand = ctl->args.operand_count > 1 ? ctl->args.operands[1] : "-";
+    const struct arguments *args = &ctl->args;
+    struct operand key = operand_parse(args->operands[0]);
     bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
 
-    if (ctl->args.operand_count == 1 && isatty(STDIN_FILENO))
-        prompt_for_value(ctl->args.operands[0]);
-    if (strcmp(operand, "-") == 0)
+    if (args->operand_count == 1 && isatty(STDIN_FILENO))
+        prompt_for_value(args->operands[0]);
+    if (has_input(args))
         read_input(&value);
     else
-        bytes_append_text(&value, operand);
-    write_key(ctl, "PUT", bytes_view(&value));
-    if (ctl->args.json)
+        bytes_append_text(&value, args->operands[1]);
+
+    const uint64_t deadline_ms = clock_now_ms() + ctl->client.options.timeout_ms;
+    while (!try_put(ctl, &key, bytes_view(&value)))
+        if (clock_now_ms() >= deadline_ms)
+            errx(EXIT_NOT_APPLIED, "nothing was changed, because %s keeps changing: " EMPTY_ADVICE, key.encoded);
+    if (args->json)
         printf("{\"etag\":%" PRIu64 "}\n", ctl->client.response.etag);
-    output_flush();
-    warn_of_broken_value(ctl, operand, bytes_view(&value));
+    operand_clear(&key);
     return EXIT_DONE;
 }
 
 int run_del(struct ctl *ctl)
 {
-    write_key(ctl, "DELETE", view_of_text(""));
+    struct operand key = operand_parse(ctl->args.operands[0]);
+    struct request r = write_request(&ctl->args, "DELETE", &key);
+
+    request_key(ctl, &r, &key);
+    http_request_clear(&r.http);
+    operand_clear(&key);
     if (ctl->args.json)
         puts("{}");
     return EXIT_DONE;

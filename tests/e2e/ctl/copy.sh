@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# raftctl cp and mv, and the warnings of put and the previews about broken values.
+# raftctl cp and mv, and what put and the previews do about broken values.
 . "$(dirname "$0")/../lib.sh"
 begin 31
 use_memory
@@ -171,18 +171,21 @@ gives 2 'one revision is limited.*longer prefixes' cp -prefix long/from/ long/to
 gives 0 '^$' put app/a
 gives 0 '^$' put app/a -
 ctl put app/a value
-gives 0 '^raftctl: warning: the input was empty, and has overwritten app/a. .*raftctl undo [0-9]+$' put app/a
-undoes
-equals "that undo restores the value" value "$(ctl get app/a)"
-matches "the warning goes to standard error" '^\{"etag":[0-9]+\}$' "$(ctl put app/a -json 2>/dev/null)"
-ctl put app/a value
-gives 0 'input was empty' put app/a <<<''
-ctl put app/a value
+gives 2 "input is empty or blank.*app/a: .*give the value '', or add -force=empty" put app/a
+gives 2 'input is empty' put app/a - -force=syntax <<<''
+equals "the value is kept" value "$(ctl get app/a)"
+gives 1 'does not hold' put app/a -if-absent
+gives 1 'does not hold' put app/a -if-etag 1
+gives 0 '^$' put app/a -force=empty
+set_key app/a value
+gives 2 'input is empty' put app/a -if-etag "$revision"
 gives 0 '^$' put app/a ''
 
 gives 0 '^$' put app/a.json '{"a": 1}'
-gives 0 '^raftctl: warning: the new value of app/a.json is not valid JSON, at line 2: ' put app/a.json $'{\n"a": }'
-equals "the value is stored anyway" $'{\n"a": }' "$(ctl get app/a.json)"
+gives 2 'app/a.json is not valid JSON, at line 2: .*-force=syntax' put app/a.json $'{\n"a": }'
+gives 2 'not valid JSON.*here -force=empty' put app/a.json -force
+equals "the valid value is kept" '{"a": 1}' "$(ctl get app/a.json)"
+gives 0 '^$' put app/a.json $'{\n"a": }' -force=syntax
 ctl put app/b $'a: 1\n b: 2'
 gives 2 'b.yml is not valid YAML, at line 2: .*1 key would get a value that does not parse' cp app/b app/b.yml -dry-run
 mkdir files

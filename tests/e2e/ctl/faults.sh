@@ -27,6 +27,9 @@ class Relay(http.server.BaseHTTPRequestHandler):
             print(self.command, self.path, file=relayed)
         if fault == "slow" and self.command == "PUT":
             time.sleep(4)
+        if fault == "overtaken" and self.command == "GET":
+            member.request("PUT", self.path, "newer")
+            member.getresponse().read()
         if fault == "drop" or fault == f"drop {self.command}":
             self.close_connection = True
             return
@@ -75,6 +78,12 @@ for fault in drop proxy late; do
 done
 gives 4 'unknown: standard input, from line 1 on' -servers "$(at 8)" -timeout $((2 * slow)) import - \
     <<<'{"key":"imported","value":"2"}'
+echo overtaken >fault # another client writes the key after each read
+ctl put blank ''
+for key in blank missing; do
+    gives 2 'would replace the value' -servers "$(at 8)" put $key </dev/null
+    gives 0 '^newer$' get $key
+done
 echo respelled >fault # headers after an interim response, in another case, spacing and line end
 gives 0 '^2$' -servers "$(at 8)" get imported
 echo short >fault

@@ -137,6 +137,8 @@ etcd user/grant '{"user":"web","role":"pg"}'
 equals "the list has the permissions of a role" \
     'write:app/ read:my%20keys/ write:session/; role pg: write:/service/ read:[a,c) write-only:[one] read:[x,)' \
     "$(row web | sed 's/.* ago - //; s/^web store token - - //')"
+gives 2 'might replace a value of one .*web may not.*-force=empty' put one -token-file old.token </dev/null
+gives 0 '^$' put one -force=empty -token-file old.token </dev/null
 gives 2 'write:/service/ from the role pg.*etcdctl user revoke-role' user revoke web write:/service/
 gives 0 '^$' user grant web read:b/
 gives 0 'web keeps read:\[a,c\) from the role pg' user revoke web read:b/

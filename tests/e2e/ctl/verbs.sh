@@ -50,6 +50,7 @@ gives 1 'does not hold' del new -if-etag "$tag"
 for value in -h -j --js -1 -Xmx2g -if-a -tt=5; do gives 64 'write -- before a value' put new $value; done
 gives 64 'write -- before a value' put new -j -ttl 5
 gives 0 '^-2$' get new
+ctl del new
 for words in '-j new' 'new -json' 'new -j 1' 'new 1 -j' 'new -j -- -h'; do
     # shellcheck disable=SC2086 # a list of words
     gives 0 etag put $words
