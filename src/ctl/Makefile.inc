@@ -135,10 +135,13 @@ raftctl_SOURCES = \
 	src/ctl/import/definitions.h \
 	src/ctl/import/env.c \
 	src/ctl/import/etcd.c \
+	src/ctl/import/existing.c \
 	src/ctl/import/flatten.c \
 	src/ctl/import/import.c \
 	src/ctl/import/import.h \
 	src/ctl/import/json.c \
+	src/ctl/import/key_names.c \
+	src/ctl/import/key_names.h \
 	src/ctl/import/lines.c \
 	src/ctl/import/names.c \
 	src/ctl/import/other_format.c \

@@ -159,7 +159,10 @@ constexpr unsigned IMPORT_DEPTH_MAX = 64;
 /* Maximum number of mappings in one YAML merge key. Merging an empty mapping takes time, but counts
  * towards no other limit. */
 constexpr unsigned IMPORT_MERGED_MAX = 100;
-/* Maximum number of warnings of one kind for an imported file. The others are counted. */
+/* Maximum number of names that one request fetches when an import looks for existing keys. */
+constexpr unsigned IMPORT_PAGE_KEYS = 20000;
+/* Maximum number of warnings of one kind for an imported file, and of keys in one message. The
+ * others are counted. */
 constexpr unsigned IMPORT_WARNINGS_MAX = 20;
 
 /* A large transaction is collected in a temporary file. This many bytes are buffered before each

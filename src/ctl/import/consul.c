@@ -1,5 +1,7 @@
 /* Parses the output of consul kv export: [{"key":"app/port","flags":0,"value":"ODA="}, ...]. */
+#include "ctl/args/consent.h"
 #include "ctl/import/import.h"
+#include "ctl/io/output.h"
 #include "ctl/key_sets/listing.h"
 #include "wire/base64.h"
 
@@ -20,20 +22,32 @@ static void add_entry(struct tree *t, struct tree_node *mapping, const struct tr
     tree_add_child(t, mapping, (struct tree_child){.name = key, .value = value});
 }
 
-static void warn_of_flags(const struct tree *t, const struct tree_node *entries)
+/* Flags are an application's own data, and they also mark the keys of locks. */
+static void object_to_flags(const struct tree *t, const struct tree_node *entries)
 {
-    size_t count = 0, first_line = 0;
+    struct key_names flagged = {};
 
     for (size_t i = 0; i < entries->count; i++) {
-        const struct tree_node *flags = tree_find_scalar(entries->children[i].value, "flags");
+        const struct tree_node *entry = entries->children[i].value, *flags = tree_find_scalar(entry, "flags");
 
-        if (flags == NULL || view_equal(flags->text, view_of_text("0")))
-            continue;
-        if (count++ == 0)
-            first_line = flags->line;
+        if (flags != NULL && !view_equal(flags->text, view_of_text("0")))
+            key_names_add(&flagged, tree_find_scalar(entry, "key")->text);
     }
-    if (count > 0)
-        source_warn(&t->source, first_line, "a key is imported without its Consul flags (%zu in this file)", count);
+    if (flagged.count > 0)
+        consent_object_unless_forced(t->args, PROBLEM_INCOMPLETE,
+                                     "the Consul flags of %s would be lost (%s): set them to 0 in the file",
+                                     output_keys(flagged.count).text, flagged.text);
+    key_names_clear(&flagged);
+}
+
+bool import_is_consul(const struct tree_node *root)
+{
+    if (root->kind != TREE_LIST || root->count == 0)
+        return false;
+    const struct tree_node *entry = root->children[0].value;
+
+    return tree_find_scalar(entry, "key") != NULL && tree_find_scalar(entry, "flags") != NULL &&
+           tree_find_scalar(entry, "value") != NULL;
 }
 
 const struct tree_node *import_parse_consul(struct tree *t)
@@ -46,6 +60,6 @@ const struct tree_node *import_parse_consul(struct tree *t)
     for (size_t i = 0; i < entries->count; i++)
         add_entry(t, mapping, entries->children[i].value);
     tree_finish_mapping(t, mapping);
-    warn_of_flags(t, entries);
+    object_to_flags(t, entries);
     return mapping;
 }

@@ -11,10 +11,10 @@
  *     A= # comment            empty, as in sh and Node
  *     A='\\ ${B}'             literal, as in all but python-dotenv
  */
-#include <err.h>
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "ctl/args/consent.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
 #include "ctl/limits.h"
@@ -29,7 +29,7 @@ struct parser {
     struct cursor cursor;
     struct bytes value; /* the value that is being parsed */
     struct definitions variables;
-    size_t ignored_variables; /* references whose default differs from the environment */
+    struct key_names ignored_variables; /* those whose default differs from the environment */
 };
 
 static bool is_one_of(char c, const char *characters)
@@ -64,19 +64,14 @@ static void append(struct parser *p, struct view text)
 }
 
 /* sh and Docker Compose would use the environment's value. */
-static void warn_if_in_environment(struct parser *p, struct view name, struct view fallback)
+static void note_if_in_environment(struct parser *p, struct view name, struct view fallback)
 {
     char *variable = memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
     const char *value = getenv(variable);
     const bool differs = value != NULL && *value != '\0' && !view_equal(view_of_text(value), fallback);
 
     if (differs)
-        p->ignored_variables++;
-    if (differs && p->ignored_variables <= IMPORT_WARNINGS_MAX)
-        source_warn(&p->tree->source, p->cursor.line,
-                    "%s is set in the environment, but import uses the default after :- instead. To store another "
-                    "value, write it in the file, or use raftctl put",
-                    variable);
+        key_names_add(&p->ignored_variables, name);
     free(variable);
 }
 
@@ -105,8 +100,8 @@ static void parse_reference(struct parser *p)
     if (!is_valid)
         refuse(p, "${...} must contain a name that an earlier line sets, or NAME:-TEXT with plain text: write the "
                   "exact value in single quotes");
-    else if (value == NULL && p->tree->source.error_count == 0)
-        warn_if_in_environment(p, name, fallback);
+    else if (value == NULL)
+        note_if_in_environment(p, name, fallback);
     if (value != NULL && value->text.size > 0)
         append(p, value->text);
     else
@@ -282,7 +277,11 @@ const struct tree_node *import_parse_env(struct tree *t)
     tree_finish_mapping(t, mapping);
     /* After an error, an apparent name may be part of a secret value, and must not be printed. */
     source_exit_if_invalid(&t->source);
-    if (p.ignored_variables > IMPORT_WARNINGS_MAX)
-        warnx("warning: %zu defaults in total are used instead of the environment", p.ignored_variables);
+    if (p.ignored_variables.count > 0)
+        consent_object_unless_forced(t->args, PROBLEM_INCOMPLETE,
+                                     "the environment sets %s, but import would store the default after :- instead: "
+                                     "write the value in the file, or unset the variable",
+                                     p.ignored_variables.text);
+    key_names_clear(&p.ignored_variables);
     return mapping;
 }

@@ -1,8 +1,10 @@
 /* Parses the output of etcdctl get -w json, which is also the response of /v3/kv/range:
  * {"header":{...},"kvs":[{"key":"YXBwL3BvcnQ=","mod_revision":3,"value":"ODA="}, ...],"count":1}.
  * etcd omits every field that is empty or zero. */
+#include "ctl/args/consent.h"
 #include "ctl/import/import.h"
 #include "ctl/io/json_events.h"
+#include "ctl/io/output.h"
 #include "wire/base64.h"
 
 #define ADVICE "use the output of etcdctl get --prefix PREFIX -w json"
@@ -64,28 +66,59 @@ static bool has_other_text(const struct tree_node *mapping, const char *name, co
     return field != NULL && !view_equal(field->text, view_of_text(text));
 }
 
-/* Without its lease, a lock or a service's registration would never expire. */
+/* The file lacks the TTLs. Without its lease, a lock or a service's registration never expires. */
+static void object_to_leases(const struct arguments *args, const struct key_names *leased)
+{
+    if (leased->count == 0)
+        return;
+    if (!args->skip_ttl && !args->include_ttl)
+        consent_object("the file has %s with a lease (%s): add -skip-ttl to leave such keys out, or -include-ttl to "
+                       "import them as permanent keys",
+                       output_keys(leased->count).text, leased->text);
+    if (args->skip_ttl && args->prune)
+        consent_object_unless_forced(args, PROBLEM_PRUNE,
+                                     "-prune would also delete the keys that -skip-ttl leaves out (%s): omit -prune",
+                                     leased->text);
+}
+
 static void add_entries(struct tree *t, struct tree_node *mapping, const struct tree_node *entries)
 {
-    size_t leased = 0, first_line = 0;
+    struct key_names leased = {};
 
     for (size_t i = 0; i < entries->count; i++) {
         const struct tree_node *entry = entries->children[i].value;
 
         if (tree_find_scalar(entry, "key") == NULL)
             source_refuse(&t->source, entry->line, "an entry lacks \"key\": " ADVICE);
-        if (has_other_text(entry, "lease", "0")) {
-            t->is_partial = true;
-            if (leased++ == 0)
-                first_line = entry->line;
-            continue;
-        }
         const struct tree_node *key = decode_field(t, entry, "key");
-        tree_add_child(t, mapping, (struct tree_child){.name = key, .value = decode_field(t, entry, "value")});
+        const bool has_lease = has_other_text(entry, "lease", "0");
+
+        if (has_lease)
+            key_names_add(&leased, key->text);
+        if (!has_lease || !t->args->skip_ttl)
+            tree_add_child(t, mapping, (struct tree_child){.name = key, .value = decode_field(t, entry, "value")});
     }
-    if (leased > 0)
-        source_warn(&t->source, first_line,
-                    "a key with a lease is skipped, as it would never expire (%zu in this file)", leased);
+    object_to_leases(t->args, &leased);
+    key_names_clear(&leased);
+}
+
+static void object_to_cut_range(const struct arguments *args)
+{
+    if (args->prune)
+        consent_object_unless_forced(args, PROBLEM_PRUNE,
+                                     "the file has only the first keys of its range, and -prune would also delete the "
+                                     "others: omit etcdctl's --limit");
+    else
+        consent_object_unless_forced(args, PROBLEM_INCOMPLETE,
+                                     "the file has only the first keys of its range: omit etcdctl's --limit");
+}
+
+static bool has_only_empty_values(const struct tree_node *mapping)
+{
+    for (size_t i = 0; i < mapping->count; i++)
+        if (mapping->children[i].value->text.size > 0)
+            return false;
+    return mapping->count > 0;
 }
 
 const struct tree_node *import_parse_etcd(struct tree *t)
@@ -98,19 +131,11 @@ const struct tree_node *import_parse_etcd(struct tree *t)
         return mapping;
     if (entries == NULL || entries->kind != TREE_LIST)
         source_refuse(&t->source, root->line, "the top level has no list \"kvs\": " ADVICE);
-    if (has_other_text(root, "more", "false")) {
-        source_warn(&t->source, root->line, "the file has only the first keys of its range: for all, omit --limit");
-        t->is_partial = true;
-    }
+    if (has_other_text(root, "more", "false"))
+        object_to_cut_range(t->args);
     add_entries(t, mapping, entries);
     tree_finish_mapping(t, mapping);
+    if (has_only_empty_values(mapping))
+        consent_object_unless_forced(t->args, PROBLEM_EMPTY, "all values are empty: omit etcdctl's --keys-only");
     return mapping;
-}
-
-void import_require_values(const struct source *s, const struct tree_node *keys)
-{
-    for (size_t i = 0; i < keys->count; i++)
-        if (keys->children[i].value->text.size > 0)
-            return;
-    source_refuse(s, keys->line, "all values are empty: omit etcdctl's --keys-only, or add -force");
 }

@@ -6,16 +6,15 @@
 #include <inttypes.h>
 #include <stdcountof.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <strings.h>
 
-#include "base/text.h"
 #include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/key_sets/difference.h"
 #include "ctl/key_sets/large_txn.h"
+#include "ctl/key_sets/syntax.h"
 #include "wire/key.h"
 
 static const struct format {
@@ -60,7 +59,7 @@ static struct operand parse_prefix(const struct arguments *args)
     const struct operand prefix = operand_parse_prefix(args);
     if (operand_ends_within_word(&prefix) && !consent_is_forced(args, PROBLEM_PREFIX))
         errx(EXIT_USAGE,
-             "with this prefix the name x maps to the key %sx: did you mean -prefix %s/? If not, add -force",
+             "with this prefix the name x maps to the key %sx: did you mean -prefix %s/? If not, add -force=prefix",
              prefix.encoded, prefix.encoded);
     return prefix;
 }
@@ -89,46 +88,37 @@ static void print_keys(const struct tree_node *keys)
     output_write(&lines);
 }
 
-static int compare_with_name(const void *key, const void *child)
+static void object_to_broken_values(const struct arguments *args, const struct tree_node *keys)
 {
-    return view_compare(*(const struct view *)key, ((const struct tree_child *)child)->name->text);
-}
+    for (size_t i = 0; i < keys->count; i++) {
+        const struct tree_child *key = &keys->children[i];
 
-static bool is_imported(const struct tree_node *keys, struct view encoded_key)
-{
-    uint8_t decoded[COMMAND_KEY_MAX];
-    struct view key = {.data = decoded};
-
-    (void)text_percent_decode(encoded_key, decoded, sizeof decoded, &key.size);
-    return bsearch(&key, keys->children, keys->count, sizeof *keys->children, compare_with_name) != NULL;
-}
-
-/* The import has succeeded even if this listing fails, for example for lack of permission. */
-static void warn_of_other_keys(struct client *client, const struct operand *prefix, const struct tree_node *keys)
-{
-    struct request list = {.http.wants = WANTS_TEXT};
-    unsigned count = 0;
-
-    http_set_path(&list.http, "/db/?prefix=%s&limit=%zu", prefix->encoded, keys->count + IMPORT_WARNINGS_MAX + 1);
-    const enum outcome outcome = client_request(client, &list);
-    http_request_clear(&list.http);
-    if (outcome != OUTCOME_DONE)
-        return;
-
-    struct view lines = bytes_view(&client->body);
-    while (lines.size > 0) {
-        const struct view line = text_cut(&lines, '\n');
-
-        if (is_imported(keys, line))
-            continue;
-        count++;
-        if (count <= IMPORT_WARNINGS_MAX)
-            warnx("warning: %.*s is not in the file, and was kept", (int)line.size, line.data);
+        syntax_object_to_fault(args, &(struct record){.key = key->name->text, .value = key->value->text});
     }
-    if (count > IMPORT_WARNINGS_MAX)
-        warnx("there are more; -prune deletes such keys, unless they expire");
-    else if (count > 0)
-        warnx("-prune deletes such keys, unless they expire");
+}
+
+/* Keeps the keys of the prefix that the file lacks. Returns the number of keys that it writes. */
+static uint64_t import_and_keep(struct ctl *ctl, struct tree *tree, const struct flat_file *file, struct view prefix)
+{
+    struct key_names others = {};
+    const struct tree_node *keys = import_compare(ctl, tree, file, prefix, &others);
+    struct large_txn txn;
+
+    large_txn_open(&txn, TXN_FORCED);
+    fill_transaction(&txn, &tree->source, keys);
+    object_to_broken_values(&ctl->args, keys);
+    consent_exit_if_objected();
+    if (!ctl->args.dry_run)
+        large_txn_send(&txn, ctl, NULL, 0);
+    else if (!ctl->args.json)
+        print_keys(keys);
+    output_flush();
+    if (others.count > 0 && prefix.size > 0) /* with -all, they are those of all applications */
+        warnx("warning: the file lacks %s of the prefix (%s); only -prune deletes such keys",
+              output_keys(others.count).text, others.text);
+    key_names_clear(&others);
+    large_txn_close(&txn);
+    return keys->count;
 }
 
 static bool take_key(void *remaining, struct record *out)
@@ -148,7 +138,12 @@ static void import_and_prune(struct ctl *ctl, const struct operand *prefix, cons
                              const struct tree_node *keys)
 {
     struct tree_node remaining = *keys;
+    struct large_txn txn;
 
+    /* The limit applies to the file, and not only to its difference from the cluster. */
+    large_txn_open(&txn, TXN_FORCED);
+    fill_transaction(&txn, source, keys);
+    large_txn_close(&txn);
     difference_apply(ctl, &(struct wanted_keys){.prefix = prefix,
                                                 .source = source->name,
                                                 .question = "Import this",
@@ -156,48 +151,48 @@ static void import_and_prune(struct ctl *ctl, const struct operand *prefix, cons
                                                 .context = &remaining,
                                                 .prunes = true,
                                                 .must_share_a_key = true});
+    consent_exit_if_objected(); /* if nothing differs, there was no question */
+}
+
+static void warn_of_names(const struct format *format, const struct source *source, const struct tree_node *root,
+                          const struct tree_node *keys, size_t prefix_size)
+{
+    /* The keys of etcd and of a list are rarely meant as variables. */
+    if (format->parse != import_parse_etcd && root->kind != TREE_LIST)
+        import_warn_of_rejected_names(source, keys, prefix_size);
+    if (format->parse == import_parse_env)
+        import_warn_of_converted_names(source, root);
 }
 
 /* Returns the number of keys. */
 static uint64_t import_format(struct ctl *ctl)
 {
-    const struct format *format = find_format(ctl->args.format);
-    struct operand prefix = parse_prefix(&ctl->args);
-    struct large_txn txn;
+    const struct arguments *args = &ctl->args;
+    const struct format *format = find_format(args->format);
+    struct operand prefix = parse_prefix(args);
+    const struct view decoded_prefix = view_of(prefix.decoded, prefix.decoded_size);
     struct tree tree;
 
-    if (ctl->args.document != 0 && !format->has_documents)
+    if (args->document != 0 && !format->has_documents)
         errx(EXIT_USAGE, "-document requires -format yaml or properties");
-    tree_open(&tree, ctl->args.operands[0], format->encodings);
-    tree.document = ctl->args.document;
+    tree_open(&tree, args, format->encodings);
     format = correct_format(format, &tree.source);
     const struct tree_node *root = format->parse(&tree);
-    const struct tree_node *keys = import_flatten(&tree, root, view_of(prefix.decoded, prefix.decoded_size));
-    const uint64_t count = keys->count;
+    const struct flat_file file = import_flatten(&tree, root, decoded_prefix);
+    uint64_t count = file.keys->count;
 
     if (count == 0)
         errx(EXIT_UNMET, "%s has no keys", tree.source.name);
-    if (format->parse == import_parse_etcd && !ctl->args.forced.is_bare)
-        import_require_values(&tree.source, keys);
-    if (tree.is_partial && ctl->args.prune && !consent_is_forced(&ctl->args, PROBLEM_PRUNE))
-        errx(EXIT_REFUSED, "nothing was written: -prune would also delete the keys that the warning describes. Omit "
-                           "-prune, or add -force");
-    large_txn_open(&txn, TXN_FORCED);
-    fill_transaction(&txn, &tree.source, keys);
-    if (format->parse != import_parse_etcd) /* its keys are rarely meant as variables */
-        import_warn_of_rejected_names(&tree.source, keys, prefix.decoded_size);
-    if (format->parse == import_parse_env)
-        import_warn_of_converted_names(&tree.source, root);
-    if (ctl->args.prune) {
-        import_and_prune(ctl, &prefix, &tree.source, keys);
-    } else if (!ctl->args.dry_run) {
-        large_txn_send(&txn, ctl, NULL, 0);
-        if (prefix.decoded_size > 0) /* with -all, the other keys are those of all applications */
-            warn_of_other_keys(&ctl->client, &prefix, keys);
-    } else if (!ctl->args.json) {
-        print_keys(keys);
-    }
-    large_txn_close(&txn);
+    if (import_is_consul(root))
+        consent_object_unless_forced(args, PROBLEM_SYNTAX,
+                                     "%s looks like a Consul export, and would give keys such as 0/value: use -format "
+                                     "consul",
+                                     tree.source.name);
+    warn_of_names(format, &tree.source, root, file.keys, prefix.decoded_size);
+    if (args->prune)
+        import_and_prune(ctl, &prefix, &tree.source, file.keys);
+    else
+        count = import_and_keep(ctl, &tree, &file, decoded_prefix);
     tree_close(&tree);
     operand_clear(&prefix);
     return count;
@@ -210,7 +205,7 @@ static bool is_json_lines(const struct arguments *args)
         return false;
     if (args->prefix != NULL || args->all)
         return false;
-    return !args->forced.is_bare && !args->prune;
+    return !args->include_ttl && !args->skip_ttl && !args->prune;
 }
 
 int run_import(struct ctl *ctl)

@@ -3,10 +3,12 @@
 #include <err.h>
 #include <inttypes.h>
 
+#include "ctl/args/consent.h"
 #include "ctl/import/import.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
+#include "ctl/key_sets/syntax.h"
 #include "ctl/limits.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/reader.h"
@@ -16,11 +18,9 @@ struct part {
     uint64_t lines_before; /* in the file */
 };
 
-static bool read_pair(struct reader *lines)
+static bool read_pair(struct reader *lines, struct record *out)
 {
-    struct record pair;
-
-    return jsonl_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
+    return jsonl_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, out);
 }
 
 static bool is_backup(struct spool *file)
@@ -33,15 +33,17 @@ static bool is_backup(struct spool *file)
 }
 
 /* Returns the number of keys. */
-static uint64_t check_file(struct spool *file)
+static uint64_t check_file(const struct arguments *args, struct spool *file)
 {
     struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
 
     if (is_backup(file))
         errx(EXIT_REFUSED, "%s is a backup: use raftctl restore to replace all keys with its contents", file->name);
     struct reader *lines = spool_reader(file);
-    while (read_pair(lines))
+    for (struct record pair; read_pair(lines, &pair);) {
+        syntax_object_to_fault(args, &pair);
         progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
+    }
     progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
     progress_end(&progress);
     if (lines->err != 0 && lines->count == 0)
@@ -64,7 +66,7 @@ static struct part take_part(struct reader *lines, struct view content)
     bool has_more = true;
 
     while (has_more && lines->offset - begin < IMPORT_PART_BYTES)
-        has_more = read_pair(lines);
+        has_more = read_pair(lines, &(struct record){});
     part.text = view_of(content.data + begin, (size_t)(lines->offset - begin));
     return part;
 }
@@ -117,7 +119,8 @@ uint64_t import_lines(struct ctl *ctl)
     struct spool file;
 
     spool_open_file(&file, args->operands[0]);
-    const uint64_t count = check_file(&file);
+    const uint64_t count = check_file(args, &file);
+    consent_exit_if_objected();
     spool_map(&file);
     if (!args->dry_run)
         send_file(&ctl->client, &file, count);

@@ -171,14 +171,14 @@ const struct tree_node *import_parse_properties(struct tree *t)
     while (read_entry(&p)) {
         p.document += p.has_document_ended;
         p.has_document_ended = false;
-        if (t->document == 0 && p.document > 1)
+        if (t->args->document == 0 && p.document > 1)
             source_refuse(&t->source, p.entry_line,
                           "a second Spring document begins here: select one with -document N, or remove the "
                           "preceding --- comment to merge them");
-        if (t->document == 0 || t->document == p.document)
+        if (t->args->document == 0 || t->args->document == p.document)
             tree_add_child(t, mapping, parse_entry(&p));
     }
-    if (t->document > p.document)
+    if (t->args->document > p.document)
         source_refuse(&t->source, p.cursor.line, "the file has too few documents: use a lower -document");
     if (p.repeated_names > IMPORT_WARNINGS_MAX)
         warnx("warning: %zu lines in total repeat a name", p.repeated_names);

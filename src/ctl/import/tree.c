@@ -6,10 +6,10 @@
 #include "base/check.h"
 #include "ctl/limits.h"
 
-void tree_open(struct tree *t, const char *path, enum source_encodings encodings)
+void tree_open(struct tree *t, const struct arguments *args, enum source_encodings encodings)
 {
-    *t = (struct tree){};
-    source_open(&t->source, path, encodings);
+    *t = (struct tree){.args = args};
+    source_open(&t->source, args->operands[0], encodings);
 }
 
 /* The text is stored after the node, in the same allocation. */
@@ -37,6 +37,15 @@ const struct tree_node *tree_new_scalar(struct tree *t, struct view text, size_t
     return new_node(t, TREE_SCALAR, text, line);
 }
 
+void tree_append_child(struct tree_node *parent, struct tree_child child)
+{
+    if (parent->count == parent->capacity) {
+        parent->capacity = 2 * parent->capacity + 1;
+        parent->children = xrealloc(parent->children, parent->capacity * sizeof *parent->children);
+    }
+    parent->children[parent->count++] = child;
+}
+
 void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child child)
 {
     if (++t->child_count > IMPORT_ELEMENTS_MAX)
@@ -46,11 +55,7 @@ void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child 
     if (child.name != NULL && child.name->text.size > COMMAND_KEY_MAX)
         source_refuse(&t->source, child.name->line, "the key would be longer than %d bytes: use shorter names",
                       COMMAND_KEY_MAX);
-    if (parent->count == parent->capacity) {
-        parent->capacity = 2 * parent->capacity + 1;
-        parent->children = xrealloc(parent->children, parent->capacity * sizeof *parent->children);
-    }
-    parent->children[parent->count++] = child;
+    tree_append_child(parent, child);
 }
 
 static int compare_children(const void *first, const void *second)

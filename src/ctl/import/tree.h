@@ -8,6 +8,7 @@
 #include <stddef.h>
 
 #include "base/bytes.h"
+#include "ctl/args/arguments.h"
 #include "ctl/import/source.h"
 
 enum tree_kind { TREE_SCALAR, TREE_LIST, TREE_MAPPING };
@@ -31,19 +32,20 @@ struct tree_node {
 
 struct tree {
     struct source source;
-    uint64_t document; /* the document to parse, counted from 1; 0 for the only one */
-    bool is_partial;   /* set by a parser whose result lacks some keys of the file's origin */
+    const struct arguments *args;
     struct tree_node *newest;
     size_t child_count, text_bytes; /* totals of all nodes, for the limits */
 };
 
-/* Reads the source (source_open). The tree has no nodes yet. */
-void tree_open(struct tree *t, const char *path, enum source_encodings encodings);
+/* Reads the first operand (source_open). The tree has no nodes yet. */
+void tree_open(struct tree *t, const struct arguments *args, enum source_encodings encodings);
 /* Returns an empty node. */
 struct tree_node *tree_new_node(struct tree *t, enum tree_kind kind, size_t line);
 /* Returns a scalar with a copy of `text`. */
 const struct tree_node *tree_new_scalar(struct tree *t, struct view text, size_t line);
 void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child child);
+/* Does the same without any check or limit, for a child that is derived from a checked one. */
+void tree_append_child(struct tree_node *parent, struct tree_child child);
 /* Sorts a mapping by name. Among children with the same name, only the lowest rank is kept. Two
  * children with the same name and rank are an error. */
 void tree_finish_mapping(struct tree *t, struct tree_node *mapping);

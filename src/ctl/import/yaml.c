@@ -256,13 +256,13 @@ const struct tree_node *import_parse_yaml(struct tree *t)
         if (is_null(&p.event)) /* an empty document, as after a final "---" */
             continue;
         documents++;
-        if (t->document != 0 && documents != t->document)
+        if (t->args->document != 0 && documents != t->args->document)
             continue;
         if (root != NULL)
             refuse(&p, "a second YAML document begins here: select one with -document 1, -document 2 and so on");
         root = parse_node(&p, 0);
     }
-    if (t->document > documents)
+    if (t->args->document > documents)
         refuse(&p, "the file ends before that document: use a lower -document");
     definitions_clear(&p.anchors);
     yaml_event_delete(&p.event);

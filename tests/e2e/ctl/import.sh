@@ -7,7 +7,7 @@ use_memory
 . "$top/tests/e2e/ctl/lib.sh"
 
 for name in admin web; do ctl token $name >$name.token; done
-sed -n 's|^admin -|admin admin|p; s|^web -|web write:web/|p' admin.token web.token >users
+sed -n 's|^admin -|admin admin|p; s|^web -|web write:web/,write:two/|p' admin.token web.token >users
 (umask 077 && openssl rand -hex 32 >secret)
 export RAFTCTL_TOKEN_FILE=admin.token
 start_named -users users -secret secret
@@ -19,17 +19,26 @@ pairs() {
         sed -E 's|^\{"key":"'"$1"'([^"]*)","etag":[0-9]+,"value(_base64)?":(.*)\}$|\1=\3|' | paste -sd ' '
 }
 
-# imports FORMAT PAIRS: imports standard input under a new `prefix`.
+# imports FORMAT PAIRS [OPTION...]: imports standard input under a new `prefix`.
 imported=0
 imports() {
     prefix=web/$((++imported))/
-    gives 0 'Imported [0-9]+ key' import -prefix $prefix -format "$1" -
+    gives 0 'Imported [0-9]+ key' import -prefix $prefix -format "$1" - "${@:3}"
     equals "and writes these keys" "$2" "$(pairs $prefix)"
 }
 
 # refuses FORMAT LINE EXTENDED-REGEX: for standard input.
 refuses() {
     gives 2 "nothing was written: standard input, line $2: .*$3" import -prefix web/refused/ -format "$1" -
+}
+
+# objects FORMAT EXTENDED-REGEX [OPTION...]: for standard input.
+objects() {
+    gives 2 "$2.*nothing was changed" import -prefix web/refused/ -format "$1" - "${@:3}"
+}
+
+as_admin() {
+    RAFTCTL_TOKEN_FILE=admin.token "$@"
 }
 
 # refuses_each FORMAT: each input line is LINE|EXTENDED-REGEX|TEXT, with printf's escapes in TEXT.
@@ -82,10 +91,10 @@ E=-Xmx1g -Da=b
 END
 imports env '_A="1" db.host="2"' <<<$'_A=1\ndb.host=2'
 matches "names that run cannot keep get a warning" 'line 1: _A: .*rejects.*line 2: db.host: .*converts' "$said"
-gives 0 'line 1: JAVA_OPTS: .*-allow' import -all -format env -dry-run - <<<JAVA_OPTS=hunter2
-gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
+as_admin gives 0 'line 1: JAVA_OPTS: .*-allow' import -all -format env -dry-run - <<<JAVA_OPTS=hunter2
+as_admin gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
 
-imports env 'A="~/x" B="" C="~/x b:/c "' <<<$'A=~/x\nB=\nC="${A:-a} ${B:-b}:${HOME:-/c} ${D:-}"'
+imports env 'A="~/x" B="" C="~/x b:/c "' <<<$'A=~/x\nB=\nC="${A:-a} ${B:-b}:${HOME:-/c} ${D:-}"' -force=incomplete
 refuses env 1 'about #.*line 2: .*NAME=VALUE.*line 3: .*escape.*line 5: .*closing quote.*line 6: the name is also' \
     <<<$'A=hunter2#$x\nhunter2 "\nB="\\\\"\nhunter2=${A}\nC="x"y\nA=2'
 equals "each faulty line is reported once" 5 "$(wc -l <<<"$said")"
@@ -117,8 +126,8 @@ refuses_each env <<'END'
 1|not UTF-8|\xff\xfeA\x00=\x00x
 END
 
-V_SET=hunter2 imports env 'A="changeme"' <<<'A=${V_SET:-changeme}'
-matches "a default that hides a variable gets a warning" 'line 1: V_SET is set in the environment' "$said"
+V_SET=hunter2 objects env 'environment sets V_SET, .*-force=incomplete' <<<'A=${V_SET:-changeme}'
+V_SET=hunter2 imports env 'A="changeme"' -force=incomplete <<<'A=${V_SET:-changeme}'
 V_SET=x V_EMPTY='' V_OWN=x imports env 'A="xyzo" V_OWN="o"' <<<$'V_OWN=o\nA=${V_SET:-x}${V_EMPTY:-y}${V_NO:-z}${V_OWN:-w}'
 matches "a default that hides nothing gets no warning" '^Done' "$said"
 
@@ -162,7 +171,7 @@ refuses_each properties <<'END'
 1|not UTF-8|a=\x80
 3|second Spring document.*-document|a=1\n#---\na=2
 END
-gives 0 $'^b\nThis would' import -all -format properties -document 2 -dry-run - <<<$'a=1\n#---\nb=2\n!---\nc=3'
+as_admin gives 0 $'^b\nThis would' import -all -format properties -document 2 -dry-run - <<<$'a=1\n#---\nb=2\n!---\nc=3'
 gives 2 'lower -document' import -all -format properties -document 2 - <<<a=1
 
 # ---- names that run rejects ----
@@ -181,7 +190,7 @@ END
 gives 0 'line 2: a name without a value' import -prefix web/pasted/ -format properties - \
     <<<$'key=BEGIN\nhunter2+a\nhunter2+b==\nhunter2+b=='
 greps_nothing "no warning shows a line of a pasted secret" hunter2 <<<"$said"
-gives 0 '^a/x' import -all -format yaml -dry-run - <<<'{a: {x: 1}, python: {x: 1}}'
+as_admin gives 0 '^a/x' import -all -format yaml -dry-run - <<<'{a: {x: 1}, python: {x: 1}}'
 
 # ---- JSON and YAML ----
 
@@ -191,12 +200,13 @@ for format in json yaml; do
     imports $format 'a/b/0/c="true" d%20%25="" e="null" f="é\"\n\\"' \
         <<<'{"a": {"b": [{"c": true}]}, "d %": null, "e": "null", "f": "\u00e9\"\n\\", "g": [], "h": {}}'
     matches "empty containers get a warning" 'creates no key \(2 ' "$said"
+    imports $format '0/a="1" 1="b"' <<<'[{"a": 1}, "b"]'
+    matches "a list at the top level gets no warning" '^Done' "$said"
     refuses_each $format <<'END'
 2|a is also set in line 1|{"a": {"x": "hunter2"},\n"a": {"y": 2}}
 2|web/refused/a/b is also set in line 1|{"a/b": 1,\n"a": {"b": 2}}
 1|\\x1b is also set|{"\\u001b": 1, "\\u001b": 2}
 1|name is empty|{"": 1}
-1|is a list|[1]
 1|is a single value|"hunter2"
 2|invalid|{"a": 1,\n"b": "hunter2\n\n
 END
@@ -247,7 +257,7 @@ END
 
 imports yaml 'a=":y"' <<<'a: &x :y # unlike &x:y'
 printf '%s\n' --- 'a: !x [1]' --- --- 'b: 2' --- 'c: 3' >profiles.yml
-gives 0 $'^b\nThis would' import -all -format yaml -document 2 -dry-run profiles.yml
+as_admin gives 0 $'^b\nThis would' import -all -format yaml -document 2 -dry-run profiles.yml
 gives 2 'lower -document' import -all -format yaml -document 4 profiles.yml
 gives 64 'requires -format yaml' import -all -format json -document 1 profiles.yml
 
@@ -257,7 +267,10 @@ again=(import -prefix web/again/ -format yaml -)
 gives 0 'Imported 3 keys' "${again[@]}" <<<'é: [a, b, c]'
 gives 0 $'^(raftctl: [^\n]*run rejects[^\n]*\n){3}Done, at revision [0-9]+. No value has changed.\nImported 3 keys.$' \
     "${again[@]}" <<<'é: [a, b, c]'
-gives 0 'warning: web/again/%C3%A9/1 is not.*/2 is not.*-prune deletes' "${again[@]}" <<<'é: [a]'
+gives 2 '2 keys would remain in a list.*%A9/1, .*%A9/2.*-prune.*-force=incomplete' "${again[@]}" <<<'é: [a]'
+gives 2 '3 keys would remain in a list' "${again[@]}" -dry-run <<<'{é: [], b: 1}'
+gives 0 'Imported 1 key' "${again[@]}" -force=incomplete <<<'é: [a]'
+gives 0 'warning: the file lacks 2 keys.*%A9/1, .*%A9/2.*-prune deletes' "${again[@]}" <<<'é: {0: a}'
 gives 0 '%C3%A9/2' "${again[@]}" -prune -dry-run <<<'é: [a]'
 gives 2 'none of the existing keys' "${again[@]}" -prune -yes <<<'other: 1'
 equals "no key has been deleted so far" 3 "$(ctl ls web/again/ | wc -l)"
@@ -265,6 +278,35 @@ gives 0 'raftctl undo' "${again[@]}" -prune -yes <<<'é: [z]'
 equals "-prune leaves the keys of the file" '%C3%A9/0="z"' "$(pairs web/again/)"
 gives 64 'add -format' import -prune -
 gives 64 'require -prune' "${again[@]}" -diff
+
+list=(import -prefix web/list/ -format json -)
+ctl put web/list/v2 other
+gives 0 'lacks 1 key .*web/list/v2' "${list[@]}" <<<'[{"a": 1, "b": 2}]'
+gives 2 '1 key would remain in a list.*web/list/0/b' "${list[@]}" <<<'[{"a": 1}]'
+
+# ---- keys with a TTL ----
+
+timed=(import -prefix web/timed/ -format env -)
+ctl put web/timed/A old -ttl 1h
+gives 2 'TTL or a lease .web/timed/A.*-include-ttl.*-skip-ttl' "${timed[@]}" -force <<<$'A=1\nB=2'
+gives 0 '^Imported 0 keys' "${timed[@]}" -skip-ttl <<<A=1
+gives 0 'Imported 1 key' "${timed[@]}" -skip-ttl <<<$'A=1\nB=2'
+equals "-skip-ttl keeps the key" old "$(ctl get web/timed/A)"
+gives 2 'would lose a TTL.*web/timed/A' import -all -format json - <<<'{"web": {"timed/A": 1, "z": [1]}}'
+gives 0 'Imported 1 key' "${timed[@]}" -include-ttl <<<A=1
+equals "-include-ttl makes the key permanent" 'A="1" B="2"' "$(pairs web/timed/)"
+ctl put two/A old -ttl 1h -token-file admin.token
+gives 2 'would lose a TTL or a lease .two/A.: [^(]*$' import -all -format json - <<<'{"two/A": 1, "web/two": 1}'
+gives 0 'Imported 2 keys' import -all -format json - <<<'{"two/B": 1, "web/two": 1}'
+
+# ---- values that do not parse ----
+
+objects json 'web/refused/a.json is not valid JSON.*b.yml is not valid YAML.*-force=syntax' \
+    <<<'{"a.json": "{hunter2", "b.yml": "[hunter2"}'
+imports json 'a.json="{"' -force=syntax <<<'{"a.json": "{"}'
+gives 2 '29.json is not.*further values.*nothing was changed' import - \
+    < <(seq -f '{"key":"web/refused/%g.json","value":"hunter2"}' 10 99)
+gives 0 '^Imported 1 key' import - -force=syntax <<<'{"key":"web/forced.json","value":"{"}'
 
 # ---- Consul ----
 
@@ -274,9 +316,10 @@ cat >consul.json <<'END'
  {"key": "c/d/", "flags": 0, "value": "eA=="},
  {"key": "c/null", "flags": 0, "value": null}]
 END
-imports consul 'c/binary="/wA=" c/d/="x" c/null=""' <consul.json
+imports consul 'c/binary="/wA=" c/d/="x" c/null=""' -force=incomplete <consul.json
 equals "base64 is decoded" ' ff 00' "$(ctl get "${prefix}c/binary" | od -An -tx1)"
-matches "flags get a warning" 'line 2: .*flags \(1 ' "$said"
+objects consul 'flags of 1 key would be lost .c/binary.*-force=incomplete' <consul.json
+objects json 'use -format consul' <consul.json
 refuses_each consul <<'END'
 1|not a list|{"a": 1}
 1|lacks "key"|[[1]]
@@ -293,20 +336,22 @@ cat >etcd.json <<'END'
 {"key":"ZS9sb2Nr","create_revision":4,"mod_revision":4,"version":1,"value":"eA==","lease":7587892834839424007}
 ],"count":3}
 END
-imports etcd 'e/binary%00="/wA=" e/empty=""' <etcd.json
-matches "a key with a lease gets a warning" 'line 4: a key with a lease is skipped.*\(1 ' "$said"
+imports etcd 'e/binary%00="/wA=" e/empty=""' -skip-ttl <etcd.json
+imports etcd 'e/binary%00="/wA=" e/empty="" e/lock="x"' -include-ttl <etcd.json
+objects etcd '1 key with a lease .e/lock.*-skip-ttl' -force <etcd.json
 for format in json yaml env properties consul; do
-    imports $format 'e/binary%00="/wA=" e/empty=""' < <(sed 's/$/\r/' etcd.json | iconv -t UTF-16)
+    imports $format 'e/binary%00="/wA=" e/empty=""' -skip-ttl < <(sed 's/$/\r/' etcd.json | iconv -t UTF-16)
     matches "etcd's output is recognized" 'is read as with -format etcd' "$said"
 done
 imports json 'kvs/0/key="a" raft_term="1"' <<<'{"kvs": [{"key": "a"}], "raft_term": 1}'
-imports etcd 'a="x"' <<<'{"header": {}, "kvs": [{"key": "YQ==", "value": "eA==", "lease": "0"}], "more": true}'
-matches "a partial range gets a warning" 'only the first keys' "$said"
+cut='{"header": {}, "kvs": [{"key": "YQ==", "value": "eA==", "lease": "0"}], "more": true}'
+imports etcd 'a="x"' -force=incomplete <<<"$cut"
+objects etcd 'only the first keys.*-force=incomplete' <<<"$cut"
+objects etcd "--keys-only, or add -force=empty" <<<'{"kvs": [{"key": "YQ=="}]}'
 gives 0 'Imported 1 key' import -prefix web/empty/ -format etcd -force - <<<'{"kvs": [{"key": "YQ=="}]}'
 gives 1 'has no keys' import -prefix web/ -format json - <<<'{"header": {"cluster_id": 1, "raft_term": 2}}'
-gives 2 'lease is skipped.*-prune would also delete' import -prefix web/refused/ -format etcd -prune -yes etcd.json
-gives 2 'first keys.*-prune would also delete' import -prefix web/refused/ -format etcd -prune -yes - \
-    <<<'{"kvs": [{"key": "YQ==", "value": "eA=="}], "more": true}'
+objects etcd '-prune would also delete.*e/lock.*-force=prune' -skip-ttl -prune -yes <etcd.json
+objects etcd 'first keys.*-prune would also delete' -prune -yes -force=incomplete <<<"$cut"
 gives 2 'import -format etcd' import - < <(tr -d '\n' <etcd.json)
 refuses_each etcd <<'END'
 1|no list "kvs"|[]
@@ -314,7 +359,6 @@ refuses_each etcd <<'END'
 1|lacks "key"|{"kvs": [[]]}
 2|value is not base64|{"kvs": [{"key": "YQ==",\n"value": "hunter2"}]}
 1|key is not base64|{"kvs": [{"key": "a/b"}]}
-1|omit etcdctl's --keys-only|{"kvs": [{"key": "YQ=="}]}
 END
 
 # ---- limits ----
@@ -338,6 +382,8 @@ gives 2 'web/refused/B' import -prefix web/refused/ -format env <(printf 'A=1\nB
 gives 0 'Imported 100000 keys' import -prefix web/many/ -format yaml <(seq -f 'k%g: v' 100000)
 matches "all keys have one revision" '^ *100000 "etag":[0-9]+$' \
     "$(ctl get -prefix web/many/ -json | cut -d, -f2 | uniq -c)"
+ctl put web/many/z old -ttl 1h
+gives 2 'would lose a TTL' import -prefix web/many/ -format yaml - <<<'z: 1'
 
 # ---- the command line ----
 
@@ -360,7 +406,7 @@ greps_nothing "no message contains a value" hunter2 raftctl.log
 # ---- the recipes ----
 
 export RAFTCTL_TOKEN_FILE=admin.token PATH=$build:$PATH
-bash -c "consul() { cat consul.json; }; $(named_example import-consul); $(named_example import-env)" >>raftctl.log 2>&1
+bash -c "consul() { sed s/18446744073709551615/0/ consul.json; }; $(named_example import-consul); $(named_example import-env)" >>raftctl.log 2>&1
 equals "the recipe for Consul" 'binary="/wA=" d/="x" null=""' "$(pairs c/)"
 check "the recipe for .env" cmp expected <(variables ctl run -prefix prod/ --)
 bash -c "$(named_example import-ini)" >>raftctl.log 2>&1

@@ -139,6 +139,8 @@ equals "the list has the permissions of a role" \
     "$(row web | sed 's/.* ago - //; s/^web store token - - //')"
 gives 2 'might replace a value of one .*web may not.*-force=empty' put one -token-file old.token </dev/null
 gives 0 '^$' put one -force=empty -token-file old.token </dev/null
+gives 2 'cannot tell.*web may not.*-include-ttl' import -all -format env - -token-file old.token <<<one=1
+gives 0 'Imported 1 key' import -all -format env - -include-ttl -token-file old.token <<<one=1
 gives 2 'write:/service/ from the role pg.*etcdctl user revoke-role' user revoke web write:/service/
 gives 0 '^$' user grant web read:b/
 gives 0 'web keeps read:\[a,c\) from the role pg' user revoke web read:b/
