@@ -138,7 +138,7 @@ static void print_result(struct ctl *ctl, const json_t *result)
 
     snprintf(done, sizeof done, "Done: %ld restored, %ld deleted, %ld skipped.", field_number(result, restored.count),
              field_number(result, deleted.count), field_number(result, skipped.count));
-    (void)undo_offer(ctl, stdout, done, field_number(result, "revision"), NULL);
+    undo_offer(ctl, done, field_number(result, "revision"), NULL);
 }
 
 [[noreturn]]

@@ -222,7 +222,7 @@ static void print_done(const struct large_txn *t, size_t number, struct ctl *ctl
         snprintf(done, sizeof done, "Part %zu of %zu is done, at revision %ld.", number + 1, count_parts(t), revision);
     else
         snprintf(done, sizeof done, "Done, at revision %ld.", revision);
-    (void)undo_offer(ctl, stdout, done, revision, NULL);
+    undo_offer(ctl, done, revision, NULL);
     output_flush();
 }
 

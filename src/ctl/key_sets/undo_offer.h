@@ -3,15 +3,12 @@
 #ifndef CTL_KEY_SETS_UNDO_OFFER_H
 #define CTL_KEY_SETS_UNDO_OFFER_H
 
-#include <stdio.h>
-
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 
 /* Prints `done`, a sentence about the change at `revision`, followed by the undo command or the
  * reason why there is none. The change has already succeeded, so a failed dry run is not an error.
- * `prefix` is the common prefix of the changed keys, and may be NULL. Returns whether an undo of
- * the revision is possible. */
-bool undo_offer(struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix);
+ * `prefix` is the common prefix of the changed keys, and may be NULL. */
+void undo_offer(struct ctl *ctl, const char *done, long revision, const struct operand *prefix);
 
 #endif

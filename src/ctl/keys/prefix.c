@@ -99,7 +99,7 @@ static void print_deleted(struct ctl *ctl, uint64_t count, long revision, const 
     char done[sizeof "Deleted ." + sizeof output_keys(count).text];
 
     snprintf(done, sizeof done, "Deleted %s.", output_keys(count).text);
-    (void)undo_offer(ctl, stdout, done, revision, prefix);
+    undo_offer(ctl, done, revision, prefix);
 }
 
 int run_del_prefix(struct ctl *ctl)
