@@ -26,6 +26,8 @@ libserver_a_SOURCES = \
 	src/server/replay.h \
 	src/server/service/condition.c \
 	src/server/service/condition.h \
+	src/server/service/growth.c \
+	src/server/service/growth.h \
 	src/server/service/limits.h \
 	src/server/service/long_read.c \
 	src/server/service/long_read.h \

@@ -114,6 +114,28 @@ START_TEST(only_a_measurement_makes_a_prefix_full)
 }
 END_TEST
 
+START_TEST(moves_end_while_they_have_made_a_full_prefix_grow)
+{
+    open_leader();
+    set("a/b/1", 120);
+    ck_assert(measures());
+    ck_assert_uint_eq(quotas_reject_move(&m.s, ALL), 0);
+    set("a/b/2", 20);
+    ck_assert(measures());
+    ck_assert_uint_eq(quotas_reject_move(&m.s, ALL), INNER);
+    set("a/b/1", 100);
+    ck_assert(measures());
+    ck_assert_uint_eq(quotas_reject_move(&m.s, ALL), 0);
+
+    set("a/b/1", 5); /* the ceiling ends with the full state */
+    ck_assert(measures());
+    set("a/b/1", 500);
+    ck_assert(measures());
+    ck_assert_uint_eq(quotas_reject_move(&m.s, ALL), 0);
+    close_leader();
+}
+END_TEST
+
 START_TEST(a_round_waits_for_the_commit_and_keeps_later_growth)
 {
     open_leader();
@@ -191,5 +213,6 @@ START_TEST(a_measurement_ends_with_its_term)
 END_TEST
 
 TEST_MAIN("quotas", only_a_changed_prefix_is_scanned, only_a_measurement_makes_a_prefix_full,
-          a_round_waits_for_the_commit_and_keeps_later_growth, failed_scans_are_repeated_at_a_pace,
-          a_long_routine_scan_is_rare_and_delays_no_urgent_one, a_measurement_ends_with_its_term)
+          moves_end_while_they_have_made_a_full_prefix_grow, a_round_waits_for_the_commit_and_keeps_later_growth,
+          failed_scans_are_repeated_at_a_pace, a_long_routine_scan_is_rare_and_delays_no_urgent_one,
+          a_measurement_ends_with_its_term)

@@ -67,6 +67,13 @@ struct service_write {
  * Deleting a missing key results in NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);
 
+/* The bytes by which changes make the store grow, and each prefix of service_quota_list. A negative
+ * number means that they free space. */
+struct service_growth {
+    int64_t store;
+    int64_t prefixes[QUOTAS_MAX];
+};
+
 /* A bulk write sets many keys in batches. Each batch is atomic, and several are in flight at a
  * time. Batches take effect in order, and the batches after a failed one have no effect. */
 struct service_bulk;

@@ -117,7 +117,7 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
 {
     unsigned tries = SERVICE_SPACE_TRIES;
 
-    b->full_quotas = service_quotas_reject(b->node, b->quotas);
+    b->full_quotas = service_quotas_reject_entry(b->node, b->quotas, e);
     if (b->full_quotas != 0)
         return SERVICE_PREFIX_FULL;
     for (;;) {

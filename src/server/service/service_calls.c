@@ -353,9 +353,8 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
-    c->full_quotas = quotas_reject(s, c->quotas);
-    if (c->full_quotas != 0)
-        return SERVICE_PREFIX_FULL;
+    if (quotas_full(s, c->quotas) != 0)
+        return SERVICE_PREFIX_FULL; /* for now: see is_spared_by_quotas */
     if (!space_allows(s, c->entry->cost))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
@@ -874,6 +873,19 @@ static bool must_read_again(const struct service_call *c)
     return c->code == SERVICE_NO_QUORUM || c->code == SERVICE_NOT_READY;
 }
 
+/* Only the store tells whether a write makes a full prefix grow, and a try cannot read it under the
+ * mutex. A write that is spared tries again at once. */
+static bool is_spared_by_quotas(struct node *n, struct service_call *c)
+{
+    c->full_quotas = service_quotas_reject_entry(n, c->quotas, c->entry);
+    if (c->full_quotas != 0)
+        return false;
+    c->quotas = 0;
+    c->phase = CALL_PAUSED;
+    c->resume_at_us = clock_now_us();
+    return true;
+}
+
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
     if (atomic_load(&c->request.state) == REQUEST_WAITING)
@@ -881,6 +893,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     c->phase = CALL_TRYING;
     c->code = code_of_try(c);
     time_try(c);
+    if (c->code == SERVICE_PREFIX_FULL && is_spared_by_quotas(n, c))
+        return false;
     if (c->code != SERVICE_OK && begin_pause(n, c))
         return false;
 

@@ -96,7 +96,7 @@ struct service_undo_plan {
     struct undo_plan effect;
     /* The bytes of existing LMDB pages that applying the undo will copy (wire/cost.h). */
     uint64_t copied;
-    quota_set quotas; /* the prefix quotas towards which it restores keys */
+    quota_set quotas; /* the prefixes with a quota that it makes grow */
     /* The encoded list of the history rows to undo. command.runs points into this buffer. */
     struct bytes runs;
 };
@@ -114,7 +114,7 @@ enum service_undo_space {
     UNDO_MAY_FILL,
     UNDO_LACKS_SPACE
 };
-/* Returns false, and sets the error in *r, if the undo would restore a key of a full prefix. Call
+/* Returns false, and sets the error in *r, if the undo would make a full prefix grow. Call
  * it before service_undo, and also for a dry run. */
 bool service_undo_is_within_quotas(struct node *n, const struct service_undo_plan *plan, struct service_result *r);
 /* Returns whether the planned undo fits into the store, for a dry run. */

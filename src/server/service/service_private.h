@@ -70,8 +70,12 @@ enum service_code service_request_code(const struct request *q);
 
 /* Returns the prefix quotas (state/quotas.h) towards which the write would set keys. */
 quota_set service_quotas_of(const struct node *n, const struct service_write *w);
-/* Works like quotas_reject, for a caller that does not hold the mutex. */
-quota_set service_quotas_reject(struct node *n, quota_set wanted);
+/* Returns the full prefixes that reject a change with this growth. Call it without the mutex. */
+struct growth;
+quota_set service_quotas_reject(struct node *n, const struct growth *g);
+/* Does the same for an entry that sets keys towards the `wanted` quotas. It reads the store only if
+ * one of them is full. */
+quota_set service_quotas_reject_entry(struct node *n, quota_set wanted, const struct entry *e);
 /* Sets the code SERVICE_PREFIX_FULL in *r, and a message that names one of the `full` prefixes. */
 void service_quotas_explain(const struct node *n, quota_set full, struct service_result *r);
 

@@ -1,8 +1,9 @@
-/* service_quotas.c -- rejects the writes that would set a key of a full prefix (state/quotas.h). */
+/* service_quotas.c -- rejects the writes that would make a full prefix grow (state/quotas.h). */
 #include <stdio.h>
 
 #include "base/advice.h"
 #include "base/check.h"
+#include "server/service/growth.h"
 #include "server/service/service_private.h"
 #include "wire/txn.h"
 
@@ -43,16 +44,30 @@ quota_set service_quotas_of(const struct node *n, const struct service_write *w)
     return 0;
 }
 
-quota_set service_quotas_reject(struct node *n, quota_set wanted)
+quota_set service_quotas_reject(struct node *n, const struct growth *g)
+{
+    struct shared *s = node_lock(n);
+    quota_set full = quotas_reject(s, growth_of_prefixes(g));
+
+    if (full == 0)
+        full = quotas_reject_move(s, g->of_some_key);
+    node_unlock_unchanged(n, &s);
+    return full;
+}
+
+quota_set service_quotas_reject_entry(struct node *n, quota_set wanted, const struct entry *e)
 {
     if (wanted == 0)
         return 0;
 
     struct shared *s = node_lock(n);
-    const quota_set full = quotas_reject(s, wanted);
+    const quota_set full = quotas_full(s, wanted);
 
     node_unlock_unchanged(n, &s);
-    return full;
+    if (full == 0)
+        return 0;
+    const struct growth g = growth_of_entry(n, e);
+    return service_quotas_reject(n, &g);
 }
 
 void service_quotas_explain(const struct node *n, quota_set full, struct service_result *r)

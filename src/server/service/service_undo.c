@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "server/service/growth.h"
 #include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
@@ -88,19 +89,31 @@ static bool open_for_prefix(struct long_read *l, struct node *n, const struct se
 struct visit {
     struct kv_copies *copies;
     const struct quota_list *quota_list;
-    quota_set quotas;
+    struct growth growth;
     undo_visitor *of_caller; /* may be NULL */
     void *context;
 };
+
+static struct record with_key(const struct record *r, struct view key)
+{
+    return record_exists(r) ? (struct record){.key = key, .value = r->value} : (struct record){};
+}
+
+static void count_growth(struct visit *v, const struct undone_key *key)
+{
+    const struct record before = with_key(&key->now, key->key), after = with_key(&key->then, key->key);
+
+    growth_add(&v->growth, v->quota_list, &before, &after);
+}
 
 static void count_and_visit(void *context, enum undo_action action, const struct undone_key *key)
 {
     struct visit *v = context;
 
-    if (action == UNDO_RESTORE) {
-        v->quotas |= quota_list_match(v->quota_list, key->key);
+    if (action == UNDO_RESTORE || action == UNDO_DELETE)
+        count_growth(v, key);
+    if (action == UNDO_RESTORE)
         kv_copies_add_put(v->copies, key->key);
-    }
     if (action == UNDO_DELETE)
         kv_copies_add_delete(v->copies, key->key);
     if (v->of_caller != NULL)
@@ -119,7 +132,7 @@ static bool find_rows(struct long_read *l, enum undo_ttls ttls, undo_visitor *vi
     err =
         kv_history_plan_undo(l->txn, l->budget, &plan->command, ttls, count_and_visit, &v, &plan->runs, &plan->effect);
     plan->copied = kv_copies_finish(v.copies);
-    plan->quotas = v.quotas;
+    plan->quotas = growth_of_prefixes(&v.growth);
     if (!long_read_check(l, err, view_of(NULL, 0), r))
         return false;
     if (plan->runs.overflow) {
@@ -202,8 +215,10 @@ static enum service_undo_space await_room(struct node *n, const struct service_u
 
 bool service_undo_is_within_quotas(struct node *n, const struct service_undo_plan *plan, struct service_result *r)
 {
-    const quota_set full = service_quotas_reject(n, plan->quotas);
+    struct shared *s = node_lock(n);
+    const quota_set full = quotas_reject(s, plan->quotas); /* a plan is exact, even for a move */
 
+    node_unlock_unchanged(n, &s);
     if (full != 0)
         service_quotas_explain(n, full, r);
     return full == 0;

@@ -15,17 +15,39 @@ static bool is_current(const struct shared *s)
     return raft_is_leader(s->raft);
 }
 
+quota_set quotas_full(const struct shared *s, quota_set wanted)
+{
+    const quota_set full = wanted & s->quotas.full;
+
+    return full != 0 && is_current(s) ? full : 0;
+}
+
 quota_set quotas_reject(struct shared *s, quota_set wanted)
 {
     struct quotas *q = &s->quotas;
-    const quota_set full = wanted & q->full;
+    const quota_set full = quotas_full(s, wanted);
 
-    if (full == 0 || !is_current(s))
-        return 0;
     for (unsigned i = 0; i < q->list.count; i++)
         if ((full & quota_bit(i)) != 0)
             q->rejections[i]++;
     return full;
+}
+
+quota_set quotas_reject_move(struct shared *s, quota_set wanted)
+{
+    struct quotas *q = &s->quotas;
+    const quota_set full = quotas_full(s, wanted);
+    quota_set grown = 0;
+
+    for (unsigned i = 0; i < q->list.count; i++) {
+        if ((full & quota_bit(i)) == 0)
+            continue;
+        if (q->ceiling[i] == 0)
+            q->ceiling[i] = q->bytes[i];
+        if (q->bytes[i] > q->ceiling[i])
+            grown |= quota_bit(i);
+    }
+    return quotas_reject(s, grown);
 }
 
 /* ---- the bound ---- */
@@ -176,6 +198,8 @@ static void record_size(struct quotas *q, unsigned i, uint64_t bytes)
     q->scans[i]++;
     q->bytes[i] = bytes;
     q->measured |= quota_bit(i);
+    if ((q->full & quota_bit(i)) == 0)
+        q->ceiling[i] = 0;
     if (bytes >= q->list.items[i].max_bytes)
         q->full |= quota_bit(i);
     else
@@ -248,6 +272,5 @@ void quotas_add_condition(const struct shared *s, struct conditions *out)
     conditions_raise(out, CONDITION_PREFIX_NEARLY_FULL,
                      "the prefix %.200s uses %" PRIu64 "%% of its quota%s%s; delete keys, or raise -max-prefix-size; "
                      "raftctl du shows all quotas",
-                     quota_name(fullest).text, max_percent, others,
-                     max_percent >= 100 ? ", so its keys can only be deleted" : "");
+                     quota_name(fullest).text, max_percent, others, max_percent >= 100 ? ", so it cannot grow" : "");
 }

@@ -1,8 +1,12 @@
 /* quotas.h -- what the leader knows about the sizes of the prefixes in -max-prefix-size.
  *
  * A prefix is full if its last measurement has reached its quota. The leader then admits no entry
- * that would set one of its keys (service/service_quotas.c). Nothing is replicated, so a new leader
- * begins without measurements, and admits everything until it has them.
+ * that would make it grow (service/service_quotas.c). Nothing is replicated, so a new leader begins
+ * without measurements, and admits everything until it has them.
+ *
+ * A "move" is a change that makes some keys of a prefix grow, and frees at least as much in others.
+ * Concurrent moves can count on the same freed bytes, and so make a full prefix grow after all. The
+ * size at its first move is therefore a ceiling, above which a full prefix admits no more moves.
  *
  * A measurement scans the published keys of the prefix, as GET /sizes does (tasks/meter.c). The
  * bytes that admitted entries have added since then bound its growth. They are counted when the
@@ -33,8 +37,9 @@ struct quotas {
 
     /* The rest is valid only while this member leads in `term`. */
     raft_term term;
-    uint64_t bytes[QUOTAS_MAX];  /* the last measurement of each prefix in `measured` */
-    uint64_t growth[QUOTAS_MAX]; /* the bytes added since the last round of the prefix began */
+    uint64_t bytes[QUOTAS_MAX];   /* the last measurement of each prefix in `measured` */
+    uint64_t growth[QUOTAS_MAX];  /* the bytes added since the last round of the prefix began */
+    uint64_t ceiling[QUOTAS_MAX]; /* of a prefix in `full`; 0: it has had no move */
     quota_set measured, full;
     quota_set changed;  /* since the last round of the prefix began */
     quota_set urgent;   /* a subset of `changed` */
@@ -52,8 +57,12 @@ struct quota_round {
     raft_time scan_ms;
 };
 
-/* Returns those of the `wanted` quotas that are full, and counts a rejection for each. */
+/* Returns those of the `wanted` quotas that are full. */
+quota_set quotas_full(const struct shared *s, quota_set wanted);
+/* Does the same for a change that makes the `wanted` prefixes grow, and counts the rejections. */
 quota_set quotas_reject(struct shared *s, quota_set wanted);
+/* Works like quotas_reject for a move, which only the prefixes above their ceiling reject. */
+quota_set quotas_reject_move(struct shared *s, quota_set wanted);
 /* Bounds the growth by the changes that applied entries have made. */
 void quotas_record_changes(struct shared *s, const struct changes *changes);
 

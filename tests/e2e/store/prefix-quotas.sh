@@ -62,12 +62,46 @@ etcd_call 2 kv/txn "{\"failure\":[{\"request_put\":{\"key\":\"$(base64_of team/a
 matches "also for a put in any branch" "$FULL" "$body"
 equals "rejections are counted" 7 "$(metric_of 1 'raftd_prefix_rejections_total{prefix="team\/a\/"}')"
 
+# ---- a change that does not make it grow ----
+
+etcd_put() { printf '{"request_put":{"key":"%s","value":"%s"}}' "$(base64_of "team/a/$1")" "$(base64_of "$2")"; }
+etcd_delete() { printf '{"request_delete_range":{"key":"%s"}}' "$(base64_of "team/a/$1")"; }
+if_absent="\"compare\":[{\"key\":\"$(base64_of team/a/1)\",\"target\":\"VERSION\",\"version\":0}]"
+is_rejected_by_etcd() { matches "$1 is rejected" "$FULL" "$body"; }
+rename() { post_lines 1 /txn "{\"key\":\"team/a/$1\",\"delete\":true}" "{\"key\":\"team/a/$2\",\"value\":\"$3\"}"; }
+
+answers PUT 1 /db/team/a/1 204 --data-binary @value
+answers PUT 2 /db/team/a/2 204 -d 12345678 -H 'Raftd-Forward: 1'
+http POST 1 "/undo?revision=$(header Raftd-Index)"
+is_rejected "an undo to a larger value"
+answers PUT 1 /db/team/a/2 507 -d 123456789
+post_lines 1 /db/ '{"key":"team/a/2","value":"1234567"}'
+equals "a bulk write may shrink a value" 200 "$status"
+post_lines 1 /db/ '{"key":"team/a/2","value":""}' '{"key":"team/a/2","value":""}' '{"key":"team/a/4","value":"x"}'
+is_rejected "a bulk write that frees the same bytes twice"
+rename 2 4 12345678
+is_rejected "a transaction that adds more than it deletes"
+rename 2 4 1234567
+equals "a transaction may move a key" 200 "$status"
+gives 0 '' undo "$(header Raftd-Index)" -yes
+etcd_call 2 kv/txn "{$if_absent,\"success\":[$(etcd_delete 2)],\"failure\":[$(etcd_put 4 x)]}"
+is_rejected_by_etcd "a put whose delete is in the other branch"
+etcd_call 2 kv/txn "{\"success\":[{\"request_txn\":{$if_absent,\"success\":[$(etcd_delete 2)]}},$(etcd_put 4 x)]}"
+is_rejected_by_etcd "a put whose delete is in a nested branch"
+etcd_call 2 kv/txn "{\"success\":[$(etcd_delete 2),$(etcd_delete 2),$(etcd_put 4 12345678)]}"
+is_rejected_by_etcd "a put that needs a key to be deleted twice"
+etcd_call 2 kv/txn "{$if_absent,\"success\":[$(etcd_put 2 x)],\"failure\":[$(etcd_put 4 123456),$(etcd_delete 2)]}"
+equals "each branch of etcd's Txn may shrink the prefix" 200 "$status"
+rename 4 2 123456
+etcd_call 2 kv/put "{\"key\":\"$(base64_of team/a/2)\",\"value\":\"$(base64_of 12345)\"}"
+equals "and so may its Put" 200 "$status"
+
 answers GET 1 /db/team/a/session 200
 answers PATCH 1 /db/team/a/session 204
 answers PUT 1 /db/team/b/1 201 -d x
 post_lines 1 /txn '{"key":"team/a/session","delete":true}' '{"key":"other","value":"x"}'
 equals "a transaction may delete its keys" 200 "$status"
-gives 0 $'QUOTA  PREFIX\n +14.2 KiB +1.4% +1.0 MiB  team/\n +14.2 KiB +141.8% +10.0 KiB  team/a/$' du
+gives 0 $'QUOTA  PREFIX\n +11.8 KiB +1.1% +1.0 MiB  team/\n +11.7 KiB +117.5% +10.0 KiB  team/a/$' du
 gives 0 '"quotas":\[\{"prefix":"team/","max_bytes":1048576\}\]' du team/b/ -json
 lacks "du omits the quotas of other keys" quotas ctl du other -json
 
@@ -77,7 +111,7 @@ check "equal options raise no condition" lacks_condition 1 options_differ
 stop 1
 eventually "another member leads" 10 has_leader
 new=$(leader)
-eventually "it measures the prefix" 10 uses "$new" team/a/ 14524
+eventually "it measures the prefix" 10 uses "$new" team/a/ 12029
 check "and rejects puts" put_answers "$new" team/a/4 507
 RAFTD_MAX_PREFIX_SIZE='team/=1M,team/a/=11K' start 1
 eventually "a different quota is reported" 10 says 'has a different -max-prefix-size' status
@@ -101,7 +135,9 @@ pids[4]=$!
 eventually "a member is ready as etcd" 10 ready 4
 RAFTCTL_SERVERS=$(at 4)
 ctl put team/b/1 x -token-file root.token
-eventually "it names the variable" 10 says "$FULL .RAFTD_MAX_PREFIX_SIZE" put team/a/1 x -token-file root.token
+ctl put team/a/1 x -token-file root.token
+eventually "its prefix is full" 10 says 'team/a/ uses .* so it cannot grow' status -token-file root.token
+gives 3 "$FULL .RAFTD_MAX_PREFIX_SIZE" put team/a/2 x -token-file root.token
 gives 0 '"quotas":\[\{"prefix":"team/b/","max_bytes":1024,"bytes":9\}\]' du -json -token-file b.token
 gives 0 'an administrator can see which' status -token-file b.token
 finish
