@@ -44,6 +44,8 @@ libapi_a_SOURCES = \
 	src/api/history/undo_txn.h \
 	src/api/kv/bulk.c \
 	src/api/kv/bulk.h \
+	src/api/kv/dry_run.c \
+	src/api/kv/dry_run.h \
 	src/api/kv/kv.c \
 	src/api/kv/listing.c \
 	src/api/kv/listing.h \

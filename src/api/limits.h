@@ -89,6 +89,10 @@ constexpr unsigned UNDO_IN_TEXT_MAX = 5;
 /* Maximum number of attempts of an undo whose keys keep changing between its preparation and its
  * execution. */
 constexpr unsigned UNDO_PLANS_MAX = 4;
+/* Maximum of each number in the parameter `growth`, in bytes. It is more than any disk has, and
+ * sums of it do not overflow. A larger number is rejected with 400. */
+constexpr uint64_t DRY_RUN_GROWTH_MAX_BYTES = UINT64_C(1) << 48;
+
 /* Default number of keys whose values the dry run of an undo shows. */
 constexpr unsigned UNDO_DIFF_KEYS_DEFAULT = 10000;
 /* Limit on the values that the dry run of an undo shows, in bytes. Once that part of the response

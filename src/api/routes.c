@@ -50,7 +50,7 @@ static const struct route admin_list[] = {
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
         {ON_READ, api_backup_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "stale"},
         {ON_PUT, api_backup_put, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_RESTORE,
-         .parameters = "ignore-backup-auth"}}},
+         .parameters = "ignore-backup-auth, dry-run"}}},
     {"/backups", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .page = PAGE_READS, .actions = {
         {ON_READ, api_backup_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"},
         {ON_POST, api_backup_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP}}},
@@ -109,7 +109,8 @@ static const struct route raftd_list[] = {
         {ON_READ, api_watch_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_requested},
         {ON_READ, api_listing_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING},
-        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BULK},
+        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BULK,
+         .parameters = "dry-run, growth"},
         {ON_DELETE, api_txn_delete_prefix, FOR_USER, .thread = IN_WORKER, .type = FAMILY_DELETE_PREFIX,
          .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
@@ -121,7 +122,8 @@ static const struct route raftd_list[] = {
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_ttl_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_txn_post, FOR_USER, .thread = IN_LOOP, .type = FAMILY_TXN, .parameters = "prefix, seen"}}},
+        {ON_POST, api_txn_post, FOR_USER, .thread = IN_LOOP, .type = FAMILY_TXN,
+         .parameters = "prefix, seen, dry-run, growth"}}},
     {"/syntax/yaml", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_syntax_check_yaml, FOR_USER, .thread = IN_WORKER}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {

@@ -42,6 +42,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_changes.c \
 	src/server/service/service_cluster.c \
 	src/server/service/service_conditions.c \
+	src/server/service/service_dry_run.c \
 	src/server/service/service_events.h \
 	src/server/service/service_history.h \
 	src/server/service/service_invited.c \

@@ -168,6 +168,16 @@ bool txn_take_read(struct view *rest, struct txn_step *step)
     return false;
 }
 
+struct view txn_after_conditions(struct view steps)
+{
+    struct view rest = steps;
+    struct txn_step step;
+
+    while (txn_take(&rest, &step) && step.kind == TXN_COMPARE && step.skip == TXN_SKIP_REST)
+        steps = rest;
+    return steps;
+}
+
 bool txn_is_valid(struct view steps)
 {
     struct txn_step step;

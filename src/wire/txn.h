@@ -86,6 +86,8 @@ void txn_append(struct bytes *out, const struct txn_step *step);
 bool txn_take(struct view *rest, struct txn_step *step);
 /* Takes steps up to the next one that outputs records. Returns false if there is none. */
 bool txn_take_read(struct view *rest, struct txn_step *step);
+/* Returns the steps after the leading comparisons that decide whether any step runs. */
+struct view txn_after_conditions(struct view steps);
 /* Returns whether all steps can be decoded, and their number is within the limit. */
 bool txn_is_valid(struct view steps);
 /* Returns whether the number or the kind of the steps requires store format 6 (FORMAT_USERS). */

@@ -767,6 +767,7 @@ void service_backup_close(struct service_backup *b)
 
 struct service_bulk {
     struct node *node;
+    bool is_dry_run;
     uint64_t written;
     enum service_code code;
 };
@@ -788,10 +789,10 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     pthread_mutex_lock(&n->lock);
     if (n->fake.bulk_breaks != 0 && b->written == n->fake.bulk_breaks)
         b->code = n->fake.bulk_code;
-    if (b->code == SERVICE_OK) {
+    if (b->code == SERVICE_OK && !b->is_dry_run)
         put(n, pair->key, pair->value, ++n->index);
+    if (b->code == SERVICE_OK)
         b->written = line;
-    }
     pthread_mutex_unlock(&n->lock);
     return b->code == SERVICE_OK;
 }
@@ -854,6 +855,32 @@ void service_upload(struct node *n, struct origin, struct reader *backup, enum u
     pthread_mutex_unlock(&n->lock);
     if (begun)
         receive_upload(n, backup, r);
+}
+
+/* ---- dry runs: they succeed wherever a write could begin ---- */
+
+static void predict(struct node *n, struct service_result *r)
+{
+    (void)begin(n, r);
+    pthread_mutex_unlock(&n->lock);
+}
+
+void service_txn_dry_run(struct node *n, struct view, struct service_growth *, struct service_result *r)
+{
+    predict(n, r);
+}
+
+void service_bulk_open_dry_run(struct node *n, struct service_growth *, struct service_bulk **out,
+                               struct service_result *r)
+{
+    service_bulk_open(n, (struct origin){}, 0, out, r);
+    if (r->code == SERVICE_OK)
+        (*out)->is_dry_run = true;
+}
+
+void service_upload_dry_run(struct node *n, struct reader *, enum upload_auth, struct service_result *r)
+{
+    predict(n, r);
 }
 
 void service_cluster(struct node *n, struct service_cluster *out)

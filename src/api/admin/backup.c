@@ -15,7 +15,7 @@
  *   alone. If-Match must have the cluster's id (428, 412). Only the leader accepts it (307).
  *   The whole body is checked before anything is changed; 400 names the position of an error. 200
  *   with {"keys":N,"index":N} when it is done. A backup that required stronger credentials than
- *   the cluster is 409, unless the query has ignore-backup-auth=1.
+ *   the cluster is 409, unless the query has ignore-backup-auth=1. With dry-run it only checks.
  *
  * /backups lists the scheduled backups, and /backups/NAME sends one in the same way.
  * POST /backups requests one, and /backups/requests/ID reports its progress. */
@@ -360,18 +360,21 @@ void api_backup_put(struct exchange *x)
     struct service_result *result = &x->scratch->result;
     struct body_stream body = {.x = x};
     struct reader *in;
-    bool ignores_auth = false;
+    bool ignores_auth = false, is_dry_run = false;
 
     if (query_flag(x->head->query, "ignore-backup-auth", &ignores_auth) != 0) {
         response_send_invalid(x->request, "ignore-backup-auth must be 1 or 0");
         return;
     }
-    if (!check_cluster(x))
+    if (!exchange_flag(x, "dry-run", &is_dry_run) || !check_cluster(x))
         return;
     body.limit = (struct body_limit){.bytes = service_upload_limit(x->api->node), .option = "-max-db-size"};
     in = body_stream_reader(&body);
-    service_upload(x->api->node, exchange_origin(x), in, ignores_auth ? UPLOAD_IGNORES_AUTH : UPLOAD_KEEPS_AUTH,
-                   result);
+    const enum upload_auth auth = ignores_auth ? UPLOAD_IGNORES_AUTH : UPLOAD_KEEPS_AUTH;
+    if (is_dry_run)
+        service_upload_dry_run(x->api->node, in, auth, result);
+    else
+        service_upload(x->api->node, exchange_origin(x), in, auth, result);
     if (in->err != 0)
         snprintf(result->text, sizeof result->text, "the backup is invalid: %s; nothing was changed", in->why.text);
     if (in->err == ERR_CLOSED)

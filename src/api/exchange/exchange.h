@@ -107,6 +107,7 @@ struct exchange {
      * absent. The transaction fails if a key that begins with the parameter `prefix` has been
      * written after this revision. Keys with a TTL or a lease are ignored (txn.c). */
     uint64_t txn_seen;
+    bool txn_is_dry_run;
     /* A copy of the key in the first line of a transaction's body, which has one operation per
      * line. The field `key` points to this copy (txn.c). */
     struct bytes txn_key;

@@ -91,17 +91,20 @@ static void admit_if_release(struct http_request *request)
 
 /* ---- all requests ---- */
 
-/* raftctl sends one right after a large write, before it offers the undo. */
-static bool is_undo_dry_run(const struct exchange *x)
+/* raftctl sends one right before or after a large write. The other profiles ignore the parameter,
+ * and so would write. */
+static bool is_dry_run(const struct exchange *x)
 {
-    bool is_dry_run = false;
+    bool is_set = false;
 
-    return x->action->type == FAMILY_UNDO && query_flag(x->head->query, "dry-run", &is_dry_run) == 0 && is_dry_run;
+    if (x->port->profile != PROFILE_RAFTD)
+        return false;
+    return query_flag(x->head->query, "dry-run", &is_set) == 0 && is_set;
 }
 
 static bool may_write(const struct exchange *x)
 {
-    if (is_undo_dry_run(x))
+    if (is_dry_run(x))
         return false;
     return x->port->request_types[x->action->type]->kind == REQUEST_KIND_WRITE;
 }

@@ -383,14 +383,12 @@ void refuse_from_line(struct exchange *x, uint64_t line)
     send_draft(x, &d);
 }
 
-void refuse_value_of_line(struct exchange *x, uint64_t line)
+void refuse_value_of_line(struct exchange *x, uint64_t line, const char *effect)
 {
     struct draft d = {.status = 413, .code = "too_large", .text.limit = BYTES_NO_LIMIT, .fields.limit = BYTES_NO_LIMIT};
 
-    bytes_printf(&d.text,
-                 advice("the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size; "
-                        "the lines before it were written"),
-                 x->api->options.max_value_size);
+    bytes_printf(&d.text, advice("the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size%s"),
+                 x->api->options.max_value_size, effect);
     name_line(&d, "line ", line, "");
     send_draft(x, &d);
 }

@@ -19,8 +19,8 @@ void refuse_result(struct exchange *x, enum operation operation);
  * `line` have been written. */
 void refuse_from_line(struct exchange *x, uint64_t line);
 /* Responds with status 413, because the value in line number `line` of the request body is too
- * large. */
-void refuse_value_of_line(struct exchange *x, uint64_t line);
+ * large. `effect` ends the message. */
+void refuse_value_of_line(struct exchange *x, uint64_t line, const char *effect);
 /* Returns whether the result is SERVICE_OK. If not, it sends the error response. */
 bool result_is_ok(struct exchange *x, enum operation operation);
 /* Sends the error response or, if there is no error, a response with `status` and no body. */

@@ -7,6 +7,7 @@
 #include "api/exchange/query.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
+#include "api/kv/dry_run.h"
 #include "api/limits.h"
 #include "base/check.h"
 #include "front/body.h"
@@ -313,6 +314,24 @@ static void respond_to_txn(struct exchange *x)
 
 /* ---- POST /txn: the request ---- */
 
+static void predict(struct exchange *x, struct view steps)
+{
+    struct service_result *result = &x->scratch->result;
+    struct dry_run_query dry_run;
+
+    if (!dry_run_take(x, &dry_run))
+        return;
+    service_txn_dry_run(x->api->node, steps, &dry_run.growth, result);
+    if (result->code != SERVICE_OK) {
+        respond_to_txn(x);
+        return;
+    }
+    response_send_json(x->request, 200,
+                       json_pack("{s:I, s:o}", "revision", (json_int_t)result->store_revision, "growth",
+                                 dry_run_describe(x, &dry_run)),
+                       &result->stamp);
+}
+
 /* Frees the reader. */
 static void write_lines(struct exchange *x, struct reader *body, const struct body_stream *stream)
 {
@@ -327,7 +346,9 @@ static void write_lines(struct exchange *x, struct reader *body, const struct bo
     if (is_valid)
         steps = make_steps(x, &lines);
     bytes_clear(&lines.changes);
-    if (is_valid)
+    if (is_valid && x->txn_is_dry_run)
+        predict(x, bytes_view(&steps));
+    else if (is_valid)
         exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, respond_to_txn);
 }
 
@@ -378,11 +399,14 @@ static bool take_condition_on_prefix(struct exchange *x)
 
 void api_txn_post(struct exchange *x)
 {
-    if (!check_headers(x) || !take_condition_on_prefix(x))
+    struct dry_run_query dry_run;
+
+    if (!check_headers(x) || !dry_run_take(x, &dry_run) || !take_condition_on_prefix(x))
         return;
+    x->txn_is_dry_run = dry_run.is_requested;
     if (may_be_large(x))
         exchange_in_worker(x, write_streamed_body);
-    else if (http_body_exceeds(x->request, TXN_LOOP_BODY_MAX_BYTES))
+    else if (x->txn_is_dry_run || http_body_exceeds(x->request, TXN_LOOP_BODY_MAX_BYTES))
         exchange_in_worker(x, write_whole_body);
     else
         write_whole_body(x);

@@ -133,17 +133,6 @@ static void keep_only_growth(struct service_growth *now, const struct service_gr
         now->prefixes[i] = MAX(now->prefixes[i], before->prefixes[i]);
 }
 
-/* The conditions at the beginning decide only whether the transaction has any effect. */
-static struct view after_conditions(struct view steps)
-{
-    struct view rest = steps;
-    struct txn_step step;
-
-    while (txn_take(&rest, &step) && step.kind == TXN_COMPARE && step.skip == TXN_SKIP_REST)
-        steps = rest;
-    return steps;
-}
-
 /* A block is a run of steps that are skipped only together. A block that may be skipped can make
  * up for its own growth, but not for that of another block. */
 static void add_steps(struct tally *t, struct view steps)
@@ -180,7 +169,7 @@ struct growth growth_of_entry(struct node *n, const struct entry *e)
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
     if (c.op == COMMAND_TXN)
-        add_steps(&t, after_conditions(c.value));
+        add_steps(&t, txn_after_conditions(c.value));
     else if (c.op == COMMAND_SET_MANY)
         add_records(&t, c.value);
     else

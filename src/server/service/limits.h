@@ -84,11 +84,11 @@ constexpr size_t SERVICE_RENEWAL_FREE_BYTES = 64 << 10;
  * because other writes may add keys to the prefix between the estimate and the moment when the undo
  * is applied. */
 constexpr size_t SERVICE_UNDO_MARGIN_BYTES = 1 << 20;
-/* Maximum time for which an undo waits for free space. It exceeds one second, the interval at which
- * members measure their free space. */
-constexpr uint64_t SERVICE_UNDO_SPACE_MS = 1500;
-/* Interval at which an undo that waits for free space checks again. */
-constexpr uint64_t SERVICE_UNDO_SPACE_PAUSE_MS = 50;
+/* Maximum time for which an undo or a dry run waits for free space. It exceeds one second, the
+ * interval at which members measure their free space. */
+constexpr uint64_t SERVICE_ROOM_MS = 1500;
+/* Interval at which they check again. */
+constexpr uint64_t SERVICE_ROOM_PAUSE_MS = 50;
 
 /* ---- bulk writes, restores and backups ---- */
 

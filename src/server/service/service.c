@@ -213,6 +213,21 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
     return serves;
 }
 
+bool service_await_leadership(struct node *n, struct service_result *r)
+{
+    const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
+
+    *r = (struct service_result){.code = SERVICE_OK};
+    do {
+        struct shared *s = node_lock(n);
+
+        r->code = service_may_propose(s, USE_WRITE);
+        service_fill_stamp(s, &r->stamp);
+        node_unlock(n, &s);
+    } while (service_try_again(n, r->code, until));
+    return r->code == SERVICE_OK;
+}
+
 /* Returns how many tries are left. */
 static unsigned poll_for_space(struct shared *s, struct cost cost, unsigned tries)
 {

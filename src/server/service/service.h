@@ -74,6 +74,11 @@ struct service_growth {
     int64_t prefixes[QUOTAS_MAX];
 };
 
+/* A dry run has the result that the write would have now, and changes nothing. *growth must be that
+ * of the earlier parts of a change, or zero, and the dry run adds its own. Conditions are tested as
+ * if there were no earlier parts. The steps must have only leading comparisons (wire/txn.h). */
+void service_txn_dry_run(struct node *n, struct view steps, struct service_growth *growth, struct service_result *r);
+
 /* A bulk write sets many keys in batches. Each batch is atomic, and several are in flight at a
  * time. Batches take effect in order, and the batches after a failed one have no effect. */
 struct service_bulk;
@@ -81,6 +86,10 @@ struct service_bulk;
  * views in `origin` must remain valid until service_bulk_close. */
 void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_ms, struct service_bulk **out,
                        struct service_result *r);
+/* Begins the dry run of a bulk write, with *growth as for service_txn_dry_run. The lines that
+ * service_bulk_close reports are then those that would be written. */
+void service_bulk_open_dry_run(struct node *n, struct service_growth *growth, struct service_bulk **out,
+                               struct service_result *r);
 /* Adds the key-value pair from line number `line` of the request. Lines must be added in ascending
  * order. Returns false if an earlier batch has failed, after which nothing more is accepted. */
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line);
@@ -346,6 +355,8 @@ struct reader;
 enum upload_auth { UPLOAD_KEEPS_AUTH, UPLOAD_IGNORES_AUTH };
 void service_upload(struct node *n, struct origin origin, struct reader *backup, enum upload_auth auth,
                     struct service_result *r);
+/* Reads and checks a backup like service_upload, and changes nothing. */
+void service_upload_dry_run(struct node *n, struct reader *backup, enum upload_auth auth, struct service_result *r);
 /* Returns the size above which a backup is rejected, which is -max-db-size. */
 uint64_t service_upload_limit(struct node *n);
 

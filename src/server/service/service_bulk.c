@@ -29,6 +29,7 @@ struct place {
 
 struct service_bulk {
     struct node *node;
+    struct dry_run *dry_run; /* NULL: the batches are proposed */
     struct origin origin;
     unsigned deadline_ms;
     struct bytes gathered, sorted; /* the next batch */
@@ -83,6 +84,20 @@ void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_m
     bytes_init(&b->places, BYTES_NO_LIMIT);
     begin_batch(b);
     *out = b;
+}
+
+void service_bulk_open_dry_run(struct node *n, struct service_growth *growth, struct service_bulk **out,
+                               struct service_result *r)
+{
+    struct dry_run d;
+
+    if (!service_dry_run_begin(&d, n, growth, r))
+        return;
+    service_bulk_open(n, (struct origin){}, SERVICE_DEADLINE_MS, out, r);
+    if (r->code != SERVICE_OK)
+        return;
+    (*out)->dry_run = xmalloc(sizeof d);
+    *(*out)->dry_run = d;
 }
 
 /* A member that led when the bulk write began, and does not lead any more, has lost the rest. */
@@ -173,28 +188,41 @@ static struct view put_in_order(struct service_bulk *b)
     return bytes_view(&b->sorted);
 }
 
+static void send_entry(struct service_bulk *b, struct entry *e)
+{
+    struct batch *batch = &b->batches[(b->first + b->under_way) % BULK_BATCHES];
+
+    *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
+    const enum service_code code = propose(b, batch, e);
+    if (code == SERVICE_OK) {
+        b->under_way++;
+        return;
+    }
+    entry_unref(e);
+    if (!b->gap)
+        set_code(b, code);
+}
+
+static void predict_entry(struct service_bulk *b, struct entry *e)
+{
+    b->code = service_dry_run_admit(b->dry_run, e, &b->full_quotas);
+    entry_unref(e);
+    if (b->code == SERVICE_OK)
+        b->written = b->last_line;
+}
+
 static void send_batch(struct service_bulk *b)
 {
-    struct batch *batch = NULL;
-    struct entry *e = NULL;
-    enum service_code code = SERVICE_OK;
-
     if (b->under_way == BULK_BATCHES)
         await_first(b);
     if (b->code != SERVICE_OK || b->count == 0)
         return;
-    batch = &b->batches[(b->first + b->under_way) % BULK_BATCHES];
-    *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
-    e = service_make_entry(
+    struct entry *e = service_make_entry(
         b->node, &(struct command){.op = COMMAND_SET_MANY, .envelope.origin = b->origin, .value = put_in_order(b)});
-    code = propose(b, batch, e);
-    if (code == SERVICE_OK) {
-        b->under_way++;
-    } else {
-        entry_unref(e);
-        if (!b->gap)
-            set_code(b, code);
-    }
+    if (b->dry_run != NULL)
+        predict_entry(b, e);
+    else
+        send_entry(b, e);
     begin_batch(b);
 }
 
@@ -234,11 +262,14 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
     s->lifecycle.bulks--;
     node_unlock(b->node, &s);
     *r = (struct service_result){.code = b->code, .stamp = b->stamp};
-    if (b->code == SERVICE_PREFIX_FULL)
+    if (b->code == SERVICE_PREFIX_FULL && b->dry_run != NULL)
+        service_dry_run_explain(b->node, b->full_quotas, r);
+    else if (b->code == SERVICE_PREFIX_FULL)
         service_quotas_explain(b->node, b->full_quotas, r);
     *written = b->written;
     bytes_clear(&b->gathered);
     bytes_clear(&b->sorted);
     bytes_clear(&b->places);
+    free(b->dry_run);
     free(b);
 }

@@ -25,6 +25,9 @@ enum service_code service_may_propose(const struct shared *s, enum service_use u
  * it pauses briefly and returns true. It returns false instead if `until` has passed, or if this
  * server is not serving clients. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);
+/* Waits for a leader, as a write does. Returns whether this member may propose a write, and sets
+ * the code and the stamp in *r. */
+bool service_await_leadership(struct node *n, struct service_result *r);
 /* Builds the log entry for a command. The entry includes the command's time and user, and an
  * estimate of the disk space that the command needs (wire/cost.h). */
 struct entry *service_make_entry(struct node *n, const struct command *c);
@@ -78,6 +81,24 @@ quota_set service_quotas_reject(struct node *n, const struct growth *g);
 quota_set service_quotas_reject_entry(struct node *n, quota_set wanted, const struct entry *e);
 /* Sets the code SERVICE_PREFIX_FULL in *r, and a message that names one of the `full` prefixes. */
 void service_quotas_explain(const struct node *n, quota_set full, struct service_result *r);
+struct quota_name service_quotas_name_first(const struct node *n, quota_set full);
+
+/* The dry run of a series of entries (service_dry_run.c). Its functions block. */
+struct dry_run {
+    struct node *node;
+    struct service_growth *growth; /* of the entries so far */
+    quota_set measured;
+    uint64_t bytes[QUOTAS_MAX]; /* the size of each prefix in `measured`, before the first entry */
+};
+/* Returns false, with the error of a write in *r, unless this member leads and its store is
+ * current. */
+bool service_dry_run_begin(struct dry_run *d, struct node *n, struct service_growth *growth, struct service_result *r);
+/* Returns OK, NO_SPACE, or PREFIX_FULL with the prefixes in *full. */
+enum service_code service_dry_run_admit(struct dry_run *d, const struct entry *e, quota_set *full);
+/* Works like service_quotas_explain. */
+void service_dry_run_explain(const struct node *n, quota_set full, struct service_result *r);
+/* Waits briefly until space_would_have (state/space.h) holds, and returns whether it does. */
+bool service_dry_run_finds_space(struct node *n, struct cost cost, int64_t earlier);
 
 /* Sets the code and the message in *r for `err`, an error on the temporary file of a backup or a
  * restore. */

@@ -70,15 +70,20 @@ quota_set service_quotas_reject_entry(struct node *n, quota_set wanted, const st
     return service_quotas_reject(n, &g);
 }
 
-void service_quotas_explain(const struct node *n, quota_set full, struct service_result *r)
+struct quota_name service_quotas_name_first(const struct node *n, quota_set full)
 {
     unsigned first = 0;
 
     CHECK(full != 0);
     while ((full & quota_bit(first)) == 0)
         first++;
+    return quota_name(&n->options.quotas.items[first]);
+}
+
+void service_quotas_explain(const struct node *n, quota_set full, struct service_result *r)
+{
     r->code = SERVICE_PREFIX_FULL;
     snprintf(r->text, sizeof r->text,
              advice("the prefix %s has reached its quota (-max-prefix-size): nothing was changed"),
-             quota_name(&n->options.quotas.items[first]).text);
+             service_quotas_name_first(n, full).text);
 }

@@ -40,6 +40,7 @@ struct upload {
     struct node *node;
     struct origin origin;
     enum upload_auth auth;
+    bool is_dry_run;
     struct dump_file *file;
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
     uint64_t leases;
@@ -199,8 +200,13 @@ static bool store_takes(struct upload *u, const struct dump_header *h, struct se
     service_stamp(u->node, &r->stamp);
     u->bump = bump_for(h, &r->stamp);
     /* All records must fit beside the present store, in pages that they do not fill. */
-    r->code = service_await_space(u->node, bytes_in_store(u) * 3 / 2) ? SERVICE_OK : SERVICE_NO_SPACE;
-    return r->code == SERVICE_OK;
+    const uint64_t size = bytes_in_store(u) * 3 / 2;
+    const bool fits = u->is_dry_run
+                          ? service_dry_run_finds_space(u->node, (struct cost){.stored = size, .written = size}, 0)
+                          : service_await_space(u->node, size);
+
+    r->code = fits ? SERVICE_OK : SERVICE_NO_SPACE;
+    return fits;
 }
 
 /* Proposes the entry, whose reference it takes over, and waits until it is applied. */
@@ -311,26 +317,37 @@ static void put_all(struct upload *u, struct service_result *r)
     reader_free(in);
 }
 
-void service_upload(struct node *n, struct origin origin, struct reader *backup, enum upload_auth auth,
-                    struct service_result *r)
+static void run(struct upload *u, struct reader *backup, struct service_result *r)
 {
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    struct upload u = {.node = n, .origin = origin, .auth = auth, .part.limit = 2 * ENTRY_PAYLOAD_MAX};
+    struct node *n = u->node;
     struct shared *s = NULL;
 
     *r = (struct service_result){.code = SERVICE_OK};
     while (!claim(n, r))
         if (!service_try_again(n, r->code, until))
             return;
-    u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    const bool is_accepted = receive_any_format(&u, backup, r) && auth_suffices(&u, &backup->header, r) &&
-                             store_takes(&u, &backup->header, r);
-    if (is_accepted && (u.bump == 0 || put_bump(&u, r)))
-        put_all(&u, r);
+    bytes_init(&u->part, 2 * ENTRY_PAYLOAD_MAX);
+    u->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
+    const bool is_accepted =
+        receive_any_format(u, backup, r) && auth_suffices(u, &backup->header, r) && store_takes(u, &backup->header, r);
+    if (is_accepted && !u->is_dry_run && (u->bump == 0 || put_bump(u, r)))
+        put_all(u, r);
     atomic_store(&n->restore_percent, 0);
-    bytes_clear(&u.part);
-    dump_file_free(u.file);
+    bytes_clear(&u->part);
+    dump_file_free(u->file);
     s = node_lock(n);
     s->store.client_restores = false;
     node_unlock(n, &s);
+}
+
+void service_upload(struct node *n, struct origin origin, struct reader *backup, enum upload_auth auth,
+                    struct service_result *r)
+{
+    run(&(struct upload){.node = n, .origin = origin, .auth = auth}, backup, r);
+}
+
+void service_upload_dry_run(struct node *n, struct reader *backup, enum upload_auth auth, struct service_result *r)
+{
+    run(&(struct upload){.node = n, .auth = auth, .is_dry_run = true}, backup, r);
 }

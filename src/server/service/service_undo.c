@@ -22,22 +22,6 @@
 
 /* ---- the plan ---- */
 
-/* Waits for a leader, as a write does. */
-static bool leads(struct node *n, struct service_result *r)
-{
-    const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-
-    *r = (struct service_result){.code = SERVICE_OK};
-    do {
-        struct shared *s = node_lock(n);
-
-        r->code = service_may_propose(s, USE_WRITE);
-        service_fill_stamp(s, &r->stamp);
-        node_unlock(n, &s);
-    } while (service_try_again(n, r->code, until));
-    return r->code == SERVICE_OK;
-}
-
 static bool history_gives_way(struct node *n)
 {
     struct shared *s = service_lock_with_space(n);
@@ -49,13 +33,13 @@ static bool history_gives_way(struct node *n)
 
 static void pause_for_room(void)
 {
-    nanosleep(&(struct timespec){.tv_nsec = SERVICE_UNDO_SPACE_PAUSE_MS * 1000000L}, NULL);
+    nanosleep(&(struct timespec){.tv_nsec = SERVICE_ROOM_PAUSE_MS * 1000000L}, NULL);
 }
 
 /* A dry run must not promise an undo whose rows the retainer is about to drop. */
 static void await_compact_revision(struct node *n)
 {
-    const raft_time until = clock_now_ms() + SERVICE_UNDO_SPACE_MS;
+    const raft_time until = clock_now_ms() + SERVICE_ROOM_MS;
 
     while (history_gives_way(n) && clock_now_ms() < until)
         pause_for_room();
@@ -152,7 +136,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     struct long_read l = {};
     bool is_open = false;
 
-    if (!leads(n, r))
+    if (!service_await_leadership(n, r))
         return;
     if (undo->is_dry_run)
         await_compact_revision(n);
@@ -203,7 +187,7 @@ static enum service_undo_space poll_for_space(struct node *n, const struct servi
  * not have the history give way, since it needs that. */
 static enum service_undo_space await_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
-    const raft_time until = clock_now_ms() + SERVICE_UNDO_SPACE_MS;
+    const raft_time until = clock_now_ms() + SERVICE_ROOM_MS;
     enum service_undo_space room = poll_for_space(n, plan, bound);
 
     while (room == UNDO_LACKS_SPACE && clock_now_ms() < until) {

@@ -65,6 +65,14 @@ static bool may_have_reached_threshold(const struct quotas *q, unsigned i)
     return q->bytes[i] + q->growth[i] >= threshold;
 }
 
+bool quotas_may_reach(const struct shared *s, unsigned position, uint64_t added)
+{
+    const struct quotas *q = &s->quotas;
+    const bool is_bounded = is_current(s) && (q->measured & ~q->in_round & quota_bit(position)) != 0;
+
+    return !is_bounded || q->bytes[position] + q->growth[position] + added >= q->list.items[position].max_bytes;
+}
+
 static void find_urgent(struct quotas *q)
 {
     quota_set doubtful = ~q->measured;

@@ -63,6 +63,8 @@ quota_set quotas_full(const struct shared *s, quota_set wanted);
 quota_set quotas_reject(struct shared *s, quota_set wanted);
 /* Works like quotas_reject for a move, which only the prefixes above their ceiling reject. */
 quota_set quotas_reject_move(struct shared *s, quota_set wanted);
+/* Returns false if the prefix would certainly stay below its quota with `added` more bytes. */
+bool quotas_may_reach(const struct shared *s, unsigned position, uint64_t added);
 /* Bounds the growth by the changes that applied entries have made. */
 void quotas_record_changes(struct shared *s, const struct changes *changes);
 

@@ -364,9 +364,14 @@ bool retention_frees_space(const struct shared *s, raft_time now)
     return s->store.metadata.kept.bytes > retention_capacity(s).bytes || now < s->retention.freeing_until;
 }
 
+bool retention_can_displace(const struct shared *s, uint64_t lacking)
+{
+    return lacking > 0 && lacking <= s->store.metadata.kept.bytes;
+}
+
 bool retention_displace(struct shared *s, uint64_t lacking)
 {
-    if (lacking == 0 || lacking > s->store.metadata.kept.bytes)
+    if (!retention_can_displace(s, lacking))
         return false;
     s->retention.displaced_in = raft_current_term(s->raft);
     return true;

@@ -209,6 +209,8 @@ bool retention_frees_space(const struct shared *s, raft_time now);
 /* Handles a write that needs `lacking` more bytes than this member's disk has free. If the history
  * is at least that large, asks the retainer to discard the whole history, and returns true. */
 bool retention_displace(struct shared *s, uint64_t lacking);
+/* Returns what retention_displace would, and asks for nothing. */
+bool retention_can_displace(const struct shared *s, uint64_t lacking);
 /* Returns whether retention_displace has made a request in this term that is still pending. */
 bool retention_is_displaced(const struct shared *s);
 /* Records that the store has applied the entry `index` without keeping its history, because the

@@ -297,6 +297,19 @@ bool space_allows(struct shared *s, struct cost cost)
     return false;
 }
 
+bool space_would_have(const struct shared *s, struct cost cost, int64_t earlier)
+{
+    const struct space_budget b = space_budget(s);
+    const uint64_t added = (uint64_t)MAX(earlier, 0), freed = (uint64_t)MAX(-earlier, 0);
+    /* on_disk is half of the free space, but the log need not keep the earlier entries. */
+    const struct cost ahead = {.stored = added, .written = added / 2};
+
+    cost.stored = minus(cost.stored, freed);
+    if (fits(s, cost, ahead))
+        return true;
+    return !exceeds_limit(&b, cost, ahead) && retention_can_displace(s, disk_lacks(own_space(s), cost, ahead));
+}
+
 bool space_is_coming(const struct shared *s, raft_time now, struct cost cost)
 {
     const struct space_budget b = space_budget(s);

@@ -211,6 +211,9 @@ bool space_has(const struct shared *s, struct cost cost);
 /* Decides whether to admit a write, by calling space_has. If the write does not fit and the member
  * is not yet known to be full, it also requests an immediate disk check. */
 bool space_allows(struct shared *s, struct cost cost);
+/* For a dry run: returns whether a write would be admitted after `earlier` more bytes have been
+ * stored, or freed if that is negative. It assumes that the history gives way if necessary. */
+bool space_would_have(const struct shared *s, struct cost cost, int64_t earlier);
 /* Returns whether a write that space_allows has rejected should wait and be retried. The result is
  * true if the write would fit without the writes in flight, if the log or the history is being
  * compacted to free space, or if this leader is about to transfer leadership to a member with

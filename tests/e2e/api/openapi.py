@@ -166,6 +166,7 @@ def many_keys():
     call("runTransaction", 409, body=[{"key": "app/b", "delete": True}], prefix="app/", seen=seen)
     call("runTransaction", 412, body=[{"key": key, "etag": 1} for key in ("app/b", "lock/job", "none")])
     for name in "writeKeys", "runTransaction":
+        call(name, body=[{"key": "app/c", "value": "1"}], dry_run=True, growth="0")
         call(name, 400, body=[{"key": ""}])
         call(name, 413, body=[{"key": "k", "value": TOO_LARGE}])
     call("listKeys", preview=8, stale=True, watch=False)
@@ -220,6 +221,7 @@ def backups():
     call("restoreBackup", 428, body=backup)
     call("restoreBackup", 412, body=backup, if_match='"1"')
     call("restoreBackup", 400, body=[{"raftd_backup": 1}], if_match=cluster)
+    call("restoreBackup", body=backup, if_match=cluster, dry_run=True)
     call("restoreBackup", body=backup, if_match=cluster, ignore_backup_auth=True)
     expect(any(line.get("gone") for line in watch), "the restore does not end the watch")
 
