@@ -26,7 +26,7 @@ START_TEST(a_cause_chooses_the_advice)
            "subcommand");
     expect("unauthorized", "needs_certificate",
            "authentication required: provide a certificate in -cert, with its -key");
-    expect("conflict", "would_stop", MESSAGE "; with raftctl, add -force");
+    expect("conflict", "would_stop", MESSAGE "; with raftctl, add -force=quorum");
     expect("conflict", "address_taken", MESSAGE "; with raftctl, use: raftctl members remove NAME");
     expect("not_leader", "", "no leader is known");
 }

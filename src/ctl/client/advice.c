@@ -35,13 +35,13 @@ static const struct phrase missing_credentials[] = {
 
 /* By cause, or else by code: raftctl's own next step, which follows the member's message. */
 static const struct phrase hints[] = {
-    {"would_stop", "with raftctl, add -force"},
+    {"would_stop", "with raftctl, add -force=quorum"},
     {"address_taken", "with raftctl, use: raftctl members remove NAME"},
     {"gone", "older keys and values are only in backups, and in an archive: see -archive in raftctl(1)"},
     {"old_format", "raftctl status shows the version of each member"},
     {"no_space", "raftctl status shows what is full, and raftctl du the largest directories"},
     {"prefix_full", "raftctl du shows the quota and the largest directories"},
-    {"would_lock_out", "with raftctl, pass the token with -token-file, or override this check with -force"},
+    {"would_lock_out", "with raftctl, pass the token with -token-file, or override this check with -force=lockout"},
     {"rotating", "with raftctl, add -finish, or -cancel if the new token is lost"},
     {"no_such_user", "raftctl user list shows the user names"},
     {"no_such_member", "raftctl members list shows the member names"},

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "ctl/client/advice.h"
 #include "ctl/client/fields.h"
 #include "ctl/client/password.h"
@@ -379,6 +380,48 @@ void client_request_or_exit(struct client *c, const struct request *r)
 
     if (outcome != OUTCOME_DONE)
         client_exit(c, outcome);
+}
+
+/* The request has no lines, so not even a member that ignored the parameter would write. A refusal
+ * other than 400 is left to the dry run itself. */
+bool client_can_predict(struct client *c)
+{
+    const struct request empty = {
+        .http = {.method = "POST", .path = "/db/?dry-run", .body_type = "application/x-ndjson"}, .is_part = true};
+    const enum outcome outcome = client_request(c, &empty);
+
+    if (outcome == OUTCOME_NOT_APPLIED)
+        client_exit(c, outcome);
+    if (outcome != OUTCOME_DONE)
+        return c->response.status != HTTP_BAD_REQUEST;
+    json_auto_t *response = fields_parse(&c->body);
+    return field_exists(response, "growth");
+}
+
+bool client_can_predict_or_warn(struct client *c)
+{
+    if (client_can_predict(c))
+        return true;
+    warnx("a leader of release 0.9.0 or earlier checks permissions and limits only in the real run");
+    return false;
+}
+
+enum outcome client_predict(struct client *c, const struct request *r, struct bytes *growth)
+{
+    struct request dry_run = {.http = r->http, .is_part = true, .response_ms = r->response_ms};
+
+    dry_run.http.path = NULL;
+    http_set_path(&dry_run.http, "%s?dry-run", r->http.path);
+    if (growth->size > 0)
+        http_add_to_path(&dry_run.http, "&growth=%.*s", (int)growth->size, (const char *)growth->data);
+    const enum outcome outcome = client_request(c, &dry_run);
+    http_request_clear(&dry_run.http);
+    if (outcome != OUTCOME_DONE)
+        return outcome;
+    json_auto_t *response = fields_parse(&c->body);
+    bytes_reset(growth);
+    text_percent_encode(growth, field_view(response, "growth"));
+    return outcome;
 }
 
 static bool names_members(const struct bytes *body)

@@ -87,6 +87,14 @@ enum outcome client_request(struct client *c, const struct request *r);
 void client_exit(const struct client *c, enum outcome outcome);
 /* Calls client_request, and then client_exit unless the outcome is OUTCOME_DONE. */
 void client_request_or_exit(struct client *c, const struct request *r);
+/* Returns whether the leader takes `dry-run` with POST /txn, POST /db/ and PUT /backup, as releases
+ * after 0.9.0 do. It exits if there is no leader. */
+bool client_can_predict(struct client *c);
+/* Does the same for -dry-run, and tells the user if the prediction is missing. */
+bool client_can_predict_or_warn(struct client *c);
+/* Sends the dry run of `r`, whose path must be constant, for POST /txn or POST /db/. *growth is
+ * empty for the first part of a change, and is then passed from each part to the next. */
+enum outcome client_predict(struct client *c, const struct request *r, struct bytes *growth);
 /* Requests `path`, which must be a route that lists the members, and exits on failure. A server
  * that is waiting to join knows no members, and one that still runs etcd lacks the route. In both
  * cases the other servers are tried. */

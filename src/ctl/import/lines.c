@@ -1,5 +1,6 @@
-/* Imports JSON Lines. It checks the whole file with the members' own reader, so a mistake in the
- * last line writes nothing. Then it sends the file in parts, and a change of leader costs one. */
+/* Imports JSON Lines. It checks the whole file with the members' own reader, and then with a dry
+ * run on the leader, so a problem in the last line writes nothing. Then it sends the file in parts,
+ * and a change of leader costs one. */
 #include <err.h>
 #include <inttypes.h>
 
@@ -71,22 +72,28 @@ static struct part take_part(struct reader *lines, struct view content)
     return part;
 }
 
+enum pass { PASS_DRY_RUN, PASS_WRITE };
+
 [[noreturn]]
-static void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file, const struct part *part)
+static void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file, const struct part *part,
+                         enum pass pass)
 {
     const uint64_t written = part->lines_before + client->response.lines_written;
     const struct why cause = client->response.why;
 
     why_printf(&client->response.why, "%s, from line %" PRIu64 " on: %s", file->name, written + 1, cause.text);
-    if (written > 0)
+    if (pass == PASS_DRY_RUN)
+        warnx("nothing was written");
+    else if (written > 0)
         warnx("the import is incomplete: the lines up to %" PRIu64 " are written", written);
     client_exit(client, outcome);
 }
 
-static void send_file(struct client *client, const struct spool *file, uint64_t count)
+static void send_file(struct client *client, const struct spool *file, uint64_t count, enum pass pass)
 {
-    struct progress progress = {.label = "importing", .unit = PROGRESS_KEYS};
+    struct progress progress = {.label = pass == PASS_WRITE ? "importing" : "dry run", .unit = PROGRESS_KEYS};
     struct reader *lines = reader_of_view(file->content);
+    bytes_auto_t growth = {.limit = BYTES_NO_LIMIT};
 
     progress_update(&progress, (struct progress_count){0, count});
     while (lines->count < count) {
@@ -102,10 +109,11 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
             progress_end(&progress);
             errx(EXIT_LOCAL_ERROR, "%s has changed during the import", file->name);
         }
-        const enum outcome outcome = client_request(client, &r);
+        const enum outcome outcome =
+            pass == PASS_WRITE ? client_request(client, &r) : client_predict(client, &r, &growth);
         if (outcome != OUTCOME_DONE) {
             progress_end(&progress);
-            exit_in_part(client, outcome, file, &part);
+            exit_in_part(client, outcome, file, &part, pass);
         }
         progress_update(&progress, (struct progress_count){lines->count, count});
     }
@@ -122,8 +130,10 @@ uint64_t import_lines(struct ctl *ctl)
     const uint64_t count = check_file(args, &file);
     consent_exit_if_objected();
     spool_map(&file);
+    if (args->dry_run ? client_can_predict_or_warn(&ctl->client) : client_can_predict(&ctl->client))
+        send_file(&ctl->client, &file, count, PASS_DRY_RUN);
     if (!args->dry_run)
-        send_file(&ctl->client, &file, count);
+        send_file(&ctl->client, &file, count, PASS_WRITE);
     spool_close(&file);
     return count;
 }

@@ -184,8 +184,9 @@ static void exit_after_conflict(const struct large_txn *t, const struct client *
     bytes_append_char(&keys, '\0');
     json_decref(lines);
     errx(EXIT_UNMET, "%s, because keys have changed since the preview%s: try again%s", effect, keys.data,
-         t->conditions == TXN_FORCEABLE ? ", or add -force to overwrite them, or -missing to restore only deleted keys"
-                                        : "");
+         t->conditions == TXN_FORCEABLE
+             ? ", or add -force=changed to overwrite them, or -missing to restore only deleted keys"
+             : "");
 }
 
 [[noreturn]]
@@ -226,19 +227,55 @@ static void print_done(const struct large_txn *t, size_t number, struct ctl *ctl
     output_flush();
 }
 
+static struct request request_of_part(const struct large_txn *t, size_t number, struct progress *progress)
+{
+    const struct view body = part_at(t, number);
+
+    return (struct request){
+        .http = {.method = "POST",
+                 .body = body,
+                 .body_type = "application/x-ndjson",
+                 .progress = body.size > TXN_SMALL_MAX_BYTES ? progress : NULL},
+        .at_most_once = true,
+        .is_part = count_parts(t) > 1,
+        .response_ms = LARGE_TXN_RESPONSE_MS,
+    };
+}
+
+static bool needs_prediction(const struct large_txn *t, struct ctl *ctl)
+{
+    if (count_parts(t) == 0)
+        return false;
+    if (ctl->args.dry_run)
+        return client_can_predict_or_warn(&ctl->client);
+    return count_parts(t) > 1 && client_can_predict(&ctl->client);
+}
+
+void large_txn_predict(const struct large_txn *t, struct ctl *ctl)
+{
+    bytes_auto_t growth = {.limit = BYTES_NO_LIMIT};
+
+    output_flush();
+    if (!needs_prediction(t, ctl))
+        return;
+    for (size_t number = 0; number < count_parts(t); number++) {
+        struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
+        struct request r = request_of_part(t, number, &progress);
+
+        r.http.path = "/txn";
+        const enum outcome outcome = client_predict(&ctl->client, &r, &growth);
+        progress_end(&progress);
+        if (outcome != OUTCOME_DONE)
+            exit_in_part(t, 0, &ctl->client, outcome); /* no part has been written */
+    }
+}
+
 void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct operand *prefix, uint64_t seen)
 {
     for (size_t number = 0; number < count_parts(t); number++) {
         struct progress progress = {.label = "sending", .unit = PROGRESS_BYTES};
-        struct request r = {
-            .http = {.method = "POST", .body = part_at(t, number), .body_type = "application/x-ndjson"},
-            .at_most_once = true,
-            .is_part = count_parts(t) > 1,
-            .response_ms = LARGE_TXN_RESPONSE_MS,
-        };
+        struct request r = request_of_part(t, number, &progress);
 
-        if (r.http.body.size > TXN_SMALL_MAX_BYTES)
-            r.http.progress = &progress;
         http_set_path(&r.http, "/txn");
         if (number == 0 && prefix != NULL && t->conditions != TXN_FORCED)
             http_add_to_path(&r.http, "?prefix=%s&seen=%" PRIu64, prefix->encoded, seen);

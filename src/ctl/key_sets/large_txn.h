@@ -61,6 +61,10 @@ void large_txn_report_longest(const struct large_txn *t);
 /* Finishes the transaction after the last key. Returns the number of parts, or 0 if nothing
  * changes. */
 size_t large_txn_finish(struct large_txn *t);
+/* Asks the leader whether it would accept all parts, and exits as large_txn_send would if not. Call
+ * it after large_txn_finish, with or without -dry-run. It skips the real run of a single part,
+ * which cannot stop halfway. */
+void large_txn_predict(const struct large_txn *t, struct ctl *ctl);
 /* Sends the parts and prints the revision of each. Exits if a part fails. If `prefix` is not NULL,
  * the first part has an additional condition: no key with that prefix may have been written after
  * the revision `seen`. */

@@ -23,6 +23,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
         got = member.getresponse()
         body = got.read()
         fault = "" if self.path == "/livez" else pathlib.Path("fault").read_text().strip()
+        if self.path == "/db/?dry-run":
+            fault = "old" if fault == "no dry runs" else ""
         with open("relayed", "a") as relayed:
             print(self.command, self.path, file=relayed)
         if fault == "slow" and self.command == "PUT":
@@ -51,9 +53,11 @@ class Relay(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"HTTP/1.1 100 Continue\r\nRaftd-Term:\r\n\r\n")
             self.wfile.write(b"HTTP/1.1 200 OK\nraftd-term:\t1 \ncontent-length:%d\n\n%s" % (len(body), body))
             return
-        self.send_response_only({"proxy": 503, "late": 504, "full": 507}.get(fault, got.status))
+        self.send_response_only({"proxy": 503, "late": 504, "full": 507, "old": 400}.get(fault, got.status))
         if fault != "proxy":
             self.send_header("Raftd-Term", got.getheader("Raftd-Term"))
+        if fault == "no dry runs":
+            self.send_header("Raftd-Written", got.getheader("Raftd-Written", "0"))
         self.send_header("ETag", got.getheader("ETag", ""))
         self.send_header("Content-Length", len(body) + (fault == "short"))
         self.close_connection = fault == "short"
@@ -84,6 +88,10 @@ for key in blank missing; do
     gives 2 'would replace the value' -servers "$(at 8)" put $key </dev/null
     gives 0 '^newer$' get $key
 done
+echo 'no dry runs' >fault # as with a leader of release 0.9.0
+printf '{"key":"imported/%s","value":"%02000000d"}\n' long 0 | cat <(echo '{"key":"imported/first","value":""}') - >long.jsonl
+gives 0 'only in the real run' -servers "$(at 8)" import long.jsonl -dry-run
+gives 2 'incomplete: the lines up to 1 .*long.jsonl, from line 2 on' -servers "$(at 8)" import long.jsonl
 echo respelled >fault # headers after an interim response, in another case, spacing and line end
 gives 0 '^2$' -servers "$(at 8)" get imported
 echo short >fault
@@ -237,7 +245,7 @@ gives 2 "RAFTCTL_SERVERS=[^ ]+ raftctl members replace kv$first $(at "$first"),"
 kill9 4
 gives 2 "/members/kv$second,.*: RAFTCTL_SERVERS=[^ ]+ raftctl members remove NAME$" \
     members move "kv$first" "$(at "$second")"
-gives 2 'for the others; with raftctl, add -force$' members remove "kv$second"
+gives 2 'for the others; with raftctl, add -force=quorum$' members remove "kv$second"
 gives 3 'after this' members remove "kv$second" -force </dev/null
 
 # ---- no majority ----

@@ -83,7 +83,7 @@ matches "a terminal shows the progress" 'importing: 0% of 9000 keys.*importing: 
     "$(on_silent_terminal "'$raftctl' import big.jsonl")"
 check "all parts have arrived" cmp <(grep . big.jsonl) <(ctl get -prefix big/ -json | without_etags)
 { cat big.jsonl && printf '{"key":"long","value":"%070000d"}\n' 0; } >long.jsonl
-gives 2 'incomplete: the lines up to (17999|18000) .*long.jsonl, from line (18000|18001) on: the value is longer' \
+gives 2 'nothing was written.*long.jsonl, from line (18000|18001) on: the value is longer' \
     import long.jsonl
 
 # ---- backup and restore ----
