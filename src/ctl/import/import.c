@@ -108,6 +108,7 @@ static uint64_t import_and_keep(struct ctl *ctl, struct tree *tree, const struct
     fill_transaction(&txn, &tree->source, keys);
     object_to_broken_values(&ctl->args, keys);
     consent_exit_if_objected();
+    large_txn_predict(&txn, ctl);
     if (!ctl->args.dry_run)
         large_txn_send(&txn, ctl, NULL, 0);
     else if (!ctl->args.json)

@@ -385,6 +385,7 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
     if (parts > 0) {
         if (parts > 1 && !ctl->args.json)
             printf("This takes %zu revisions, and clients will see the states between them.\n", parts);
+        large_txn_predict(&d.txn, ctl);
         consent_confirm_or_exit(&ctl->args, "%s", wanted->question);
         send_changes(&d, ctl);
     }
