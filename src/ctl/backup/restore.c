@@ -100,22 +100,26 @@ static void print_plan(const struct arguments *args, struct content backup, stru
     puts("A restore also discards the history, so it cannot be undone.");
 }
 
-/* The id binds the restore to the cluster that was shown, whichever server gets it. */
+/* The id binds the restore to the cluster that was shown, whichever server gets it. With -dry-run
+ * the leader only checks the backup. */
 static void send_backup(struct ctl *ctl, const struct spool *file, struct content present)
 {
     struct client *client = &ctl->client;
     const bool checks_auth = present.auth != AUTH_MODE_UNKNOWN; /* 0.9.0 rejects the parameter */
-    const char *path = ctl->args.ignore_backup_auth && checks_auth ? "/backup?ignore-backup-auth=1" : "/backup";
     struct progress progress = {.label = "sending", .unit = PROGRESS_BYTES};
     struct request r = {
-        .http = {.method = "PUT", .path = path, .body = file->content, .progress = &progress},
-        .at_most_once = true,
+        .http = {.method = "PUT", .body = file->content, .progress = &progress},
+        .at_most_once = !ctl->args.dry_run,
         .response_ms = RESTORE_RESPONSE_MIN_MS + file->content.size / RESTORE_SLOWEST_BYTES_A_MS,
     };
 
+    http_set_path(&r.http, "/backup%s", ctl->args.dry_run ? "?dry-run" : "");
+    if (ctl->args.ignore_backup_auth && checks_auth)
+        http_add_to_path(&r.http, "%signore-backup-auth=1", ctl->args.dry_run ? "&" : "?");
     r.http.while_waiting = member_progress_of_restore;
     http_set_if_match(&r.http, present.cluster);
     const enum outcome outcome = client_request(client, &r);
+    http_request_clear(&r.http);
     progress_end(&progress);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN,
@@ -143,6 +147,8 @@ int run_restore(struct ctl *ctl)
         explain_users(&file, ctl->args.operands[0]);
     check_auth(&ctl->args, &file, present);
     check_checksum(&ctl->args, &file);
+    if (ctl->args.dry_run && client_can_predict_or_warn(&ctl->client))
+        send_backup(ctl, &file.spool, present);
     consent_confirm_or_exit(&ctl->args, "Restore");
     send_backup(ctl, &file.spool, present);
     backup_file_close(&file);

@@ -37,6 +37,19 @@ static void check_permission(struct client *client)
     errx(EXIT_REFUSED, "compact needs write permission on all keys");
 }
 
+/* The response to an empty transaction has the current revision, and needs no read permission. */
+static void check_revision(struct client *client, uint64_t revision)
+{
+    uint64_t current = 0;
+
+    client_request_or_exit(
+        client, &(struct request){.http = {.method = "POST", .path = "/v3/kv/txn", .body = view_of_text("{}")}});
+    json_auto_t *response = fields_parse(&client->body);
+    if (text_u64(field_text(json_object_get(response, "header"), "revision"), INT64_MAX, &current) == 0 &&
+        revision > current)
+        errx(EXIT_REFUSED, "%" PRIu64 " is a future revision: the cluster is at revision %" PRIu64, revision, current);
+}
+
 static void send_compaction(struct client *client, uint64_t revision)
 {
     char body[48];
@@ -75,6 +88,7 @@ int run_compact(struct ctl *ctl)
     uint64_t compact_revision = ask_for_compact_revision(&ctl->client);
     if (compact_revision < revision) {
         check_permission(&ctl->client);
+        check_revision(&ctl->client, revision);
         if (!args->json)
             printf("The changes before revision %" PRIu64 " will be discarded, and cannot be read or undone.\n",
                    revision);
