@@ -4,7 +4,8 @@
 begin 34
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null
-start_named -election-timeout 20000 # a busy machine takes long to decode and write such entries
+# A busy machine takes long to decode and write such entries.
+start_named -election-timeout 20000 -max-prefix-size c/=32M
 
 revisions() {
     ctl ls "$1" -json | grep -oE '"etag":[0-9]+' | sort -u | wc -l
@@ -27,6 +28,8 @@ gives 2 'the longest value is that of b/72.*-in-parts' apply -prefix b/ files -d
 check "it stops copying at the limit" test "${said/b\/last/}" = "$said"
 rm files/last
 gives 1 'differs from files in 63 keys' apply -prefix b/ files -check
+gives 3 'prefix c/ has reached its quota' apply -prefix c/ files -yes -in-parts
+gives 1 'no key begins with c/' get -prefix c/
 gives 0 'Part 1 of 2 is done.*raftctl undo.*Part 2 of 2 is done.*raftctl undo' apply -prefix b/ files -prune -yes -in-parts
 equals "a byte more takes two" 2 "$(revisions b/)"
 gives 0 'Exported 63 keys' export -prefix b/ copy
