@@ -140,8 +140,6 @@ raftctl_SOURCES = \
 	src/ctl/import/import.c \
 	src/ctl/import/import.h \
 	src/ctl/import/json.c \
-	src/ctl/import/key_names.c \
-	src/ctl/import/key_names.h \
 	src/ctl/import/lines.c \
 	src/ctl/import/names.c \
 	src/ctl/import/other_format.c \

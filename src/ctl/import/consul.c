@@ -37,7 +37,6 @@ static void object_to_flags(const struct tree *t, const struct tree_node *entrie
         consent_object_unless_forced(t->args, PROBLEM_INCOMPLETE,
                                      "the Consul flags of %s would be lost (%s): set them to 0 in the file",
                                      output_keys(flagged.count).text, flagged.text);
-    key_names_clear(&flagged);
 }
 
 bool import_is_consul(const struct tree_node *root)

@@ -282,6 +282,5 @@ const struct tree_node *import_parse_env(struct tree *t)
                                      "the environment sets %s, but import would store the default after :- instead: "
                                      "write the value in the file, or unset the variable",
                                      p.ignored_variables.text);
-    key_names_clear(&p.ignored_variables);
     return mapping;
 }

@@ -99,7 +99,6 @@ static void add_entries(struct tree *t, struct tree_node *mapping, const struct 
             tree_add_child(t, mapping, (struct tree_child){.name = key, .value = decode_field(t, entry, "value")});
     }
     object_to_leases(t->args, &leased);
-    key_names_clear(&leased);
 }
 
 static void object_to_cut_range(const struct arguments *args)

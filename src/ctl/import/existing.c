@@ -169,8 +169,6 @@ const struct tree_node *import_compare(struct ctl *ctl, struct tree *t, const st
     for (size_t i = 0; i < file->keys->count; i++)
         if (!c.expires[i] || !args->skip_ttl)
             tree_append_child(written, file->keys->children[i]);
-    key_names_clear(&c.expiring);
-    key_names_clear(&c.left_in_lists);
     free(c.expires);
     return written;
 }

@@ -117,7 +117,6 @@ static uint64_t import_and_keep(struct ctl *ctl, struct tree *tree, const struct
     if (others.count > 0 && prefix.size > 0) /* with -all, they are those of all applications */
         warnx("warning: the file lacks %s of the prefix (%s); only -prune deletes such keys",
               output_keys(others.count).text, others.text);
-    key_names_clear(&others);
     large_txn_close(&txn);
     return keys->count;
 }

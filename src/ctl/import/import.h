@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 #include "ctl/ctl.h"
-#include "ctl/import/key_names.h"
 #include "ctl/import/tree.h"
+#include "ctl/io/key_names.h"
 
 #define IMPORT_FORMATS           "env, json, yaml, properties, consul or etcd"
 #define IMPORT_CONVERSION_ADVICE "convert it to JSON with the command in raftd-recipes(7), and use -format json"

@@ -19,6 +19,8 @@
 #include "ctl/key_sets/syntax.h"
 #include "ctl/limits.h"
 
+#define REVISION_LIMITS "one revision is limited to %d MiB and %u keys (%u with a TTL)"
+
 struct difference {
     const struct arguments *args;
     struct client *client;
@@ -35,7 +37,6 @@ struct difference {
     /* The keys that need the user's consent. */
     struct key_names timed;    /* are skipped for their TTL or lease */
     struct key_names unusable; /* are not pruned, because the source cannot have them */
-    struct key_names invalid;  /* get a value that does not parse */
     struct siblings siblings;
 };
 
@@ -104,20 +105,6 @@ static bool is_as_wanted(const struct difference *d, const struct record *wanted
     return record_expires(wanted) == record_expires(present);
 }
 
-/* A backup has the values that the cluster had, whatever they were. */
-static void check_syntax(struct difference *d, const struct record *next)
-{
-    struct why fault;
-
-    if (d->wanted->is_backup || !syntax_find_fault(next, &fault))
-        return;
-    if (consent_is_forced(d->args, PROBLEM_SYNTAX))
-        return;
-    key_names_add(&d->invalid, next->key);
-    if (d->invalid.count <= PREVIEW_KEYS_MAX)
-        syntax_warn(next->key, &fault);
-}
-
 static void set_key(struct difference *d, const struct record *wanted, const struct record *present)
 {
     const struct record next = {.key = wanted->key,
@@ -129,7 +116,8 @@ static void set_key(struct difference *d, const struct record *wanted, const str
     siblings_note_changed(&d->siblings, next.key);
     if (d->args->check)
         return;
-    check_syntax(d, &next);
+    if (!d->wanted->is_backup) /* it has the values that the cluster had, whatever they were */
+        syntax_object_to_fault(d->args, &next);
     large_txn_set(&d->txn, &next);
 }
 
@@ -262,17 +250,17 @@ static void check_size(const struct difference *d)
     if (d->wanted->originals != NULL && large_txn_omits_checks(&d->txn)) {
         output_flush();
         errx(EXIT_REFUSED,
-             "nothing was changed: one revision is limited to %d MiB and %u keys, counting both the originals and the "
-             "copies. Use longer prefixes",
-             TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
+             "nothing was changed: " REVISION_LIMITS
+             ", counting both the originals and the copies. Use longer prefixes",
+             TXN_BYTES_MAX_MIB, TXN_LINES_MAX, TXN_TTL_LINES_MAX);
     }
     if (large_txn_needs_parts(&d->txn) && !d->args->in_parts) {
         output_flush();
         large_txn_report_longest(&d->txn);
         errx(EXIT_REFUSED,
-             "nothing was changed: one revision is limited to %d MiB and %u keys, and this needs 2 or more revisions. "
+             "nothing was changed: " REVISION_LIMITS ", and this needs 2 or more revisions. "
              "Use a longer prefix, or add -in-parts",
-             TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
+             TXN_BYTES_MAX_MIB, TXN_LINES_MAX, TXN_TTL_LINES_MAX);
     }
 }
 
@@ -334,9 +322,6 @@ static void raise_objections(const struct difference *d)
         consent_object_unless_forced(args, PROBLEM_UNUSABLE,
                                      "-prune keeps keys that cannot be files: %s. Delete them with raftctl del",
                                      d->unusable.text);
-    if (d->invalid.count > 0)
-        consent_object_unless_forced(args, PROBLEM_SYNTAX, "%s would get a value that does not parse: correct it",
-                                     output_keys(d->invalid.count).text);
     if (!args->check)
         object_to_unrelated_source(d);
 }

@@ -32,7 +32,8 @@ static void lines_flush(struct txn_lines *lines)
 
 static struct txn_size sum_of(struct txn_size a, struct txn_size b)
 {
-    return (struct txn_size){.lines = a.lines + b.lines, .bytes = a.bytes + b.bytes};
+    return (struct txn_size){
+        .lines = a.lines + b.lines, .bytes = a.bytes + b.bytes, .lines_with_ttl = a.lines_with_ttl + b.lines_with_ttl};
 }
 
 /* Returns the buffer to which the caller appends the line. */
@@ -54,7 +55,7 @@ static void lines_close(struct txn_lines *lines)
 
 static bool fits(struct txn_size size)
 {
-    return size.lines <= TXN_LINES_MAX && size.bytes <= TXN_BYTES_MAX;
+    return size.lines <= TXN_LINES_MAX && size.bytes <= TXN_BYTES_MAX && size.lines_with_ttl <= TXN_TTL_LINES_MAX;
 }
 
 static size_t count_parts(const struct large_txn *t)
@@ -80,7 +81,9 @@ static struct view part_at(const struct large_txn *t, size_t number)
 /* The line makes two steps, a comparison and a write. */
 static struct bytes *add_change(struct large_txn *t, const struct record *r)
 {
-    const struct txn_size size = {.lines = 1, .bytes = 2 * (TXN_STEP_BYTES + r->key.size) + r->value.size};
+    const struct txn_size size = {.lines = 1,
+                                  .bytes = 2 * (TXN_STEP_BYTES + r->key.size) + r->value.size,
+                                  .lines_with_ttl = r->ttl_ms != 0 ? 1 : 0};
 
     if (!fits(sum_of(t->changes.size, size)))
         end_part(t);
@@ -121,7 +124,8 @@ void large_txn_delete(struct large_txn *t, const struct record *r)
 void large_txn_check(struct large_txn *t, const struct record *r)
 {
     if (t->conditions != TXN_FORCED && fits(t->checks.size))
-        jsonl_append_check(lines_add(&t->checks, (struct txn_size){1, TXN_STEP_BYTES + r->key.size}), r);
+        jsonl_append_check(lines_add(&t->checks, (struct txn_size){.lines = 1, .bytes = TXN_STEP_BYTES + r->key.size}),
+                           r);
 }
 
 bool large_txn_needs_parts(const struct large_txn *t)

@@ -18,7 +18,7 @@
 
 /* The size of a transaction, as a member counts it against its limits. */
 struct txn_size {
-    uint64_t lines, bytes;
+    uint64_t lines, bytes, lines_with_ttl;
 };
 
 struct txn_lines {

@@ -1,13 +1,11 @@
 #include "ctl/key_sets/syntax.h"
 
-#include <err.h>
 #include <stdcountof.h>
 
 #include "base/text.h"
 #include "base/yaml_syntax.h"
 #include "ctl/args/consent.h"
 #include "ctl/io/json_events.h"
-#include "ctl/io/output.h"
 #include "ctl/io/plain_text.h"
 #include "ctl/key_sets/template.h"
 #include "ctl/limits.h"
@@ -116,13 +114,4 @@ void syntax_object_to_fault(const struct arguments *args, const struct record *p
     else
         consent_object_unless_forced(args, PROBLEM_SYNTAX, "the new value of %.*s is %s. Correct the value",
                                      (int)name.size, name.data, fault.text);
-}
-
-void syntax_warn(struct view key, const struct why *fault)
-{
-    bytes_auto_t name = {.limit = BYTES_NO_LIMIT};
-
-    key_encode(&name, key);
-    output_flush();
-    warnx("warning: the new value of %.*s is %s", (int)name.size, name.data, fault->text);
 }

@@ -12,7 +12,5 @@
 bool syntax_find_fault(const struct record *pair, struct why *fault);
 /* Objects (consent.h) if the value does not parse. A process names only the first such keys. */
 void syntax_object_to_fault(const struct arguments *args, const struct record *pair);
-/* Prints the warning to standard error, after any pending output. */
-void syntax_warn(struct view key, const struct why *fault);
 
 #endif

@@ -14,11 +14,16 @@ static uint64_t seconds_rounded_up(uint64_t ms)
     return (ms + 999) / 1000;
 }
 
+static void append_ttl(struct bytes *out, const struct record *r)
+{
+    if (r->ttl_ms != 0)
+        bytes_printf(out, ",\"ttl\":%" PRIu64, seconds_rounded_up(r->ttl_ms));
+}
+
 static void append_etag_and_ttl(struct bytes *out, const struct record *r)
 {
     bytes_printf(out, ",\"etag\":%" PRIu64, r->revision);
-    if (r->ttl_ms != 0)
-        bytes_printf(out, ",\"ttl\":%" PRIu64, seconds_rounded_up(r->ttl_ms));
+    append_ttl(out, r);
 }
 
 static void append_key(struct bytes *out, struct view key)
@@ -139,6 +144,7 @@ void jsonl_append_deletion(struct bytes *out, const struct record *r)
 void jsonl_append_forced(struct bytes *out, const struct record *r)
 {
     append_key(out, r->key);
+    append_ttl(out, r);
     jsonl_append_value(out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
 }
 

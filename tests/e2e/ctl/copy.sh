@@ -117,6 +117,9 @@ gives 2 'TTL or a lease: leased/a' cp -prefix leased/ unleased/ -yes
 gives 0 Done cp -prefix leased/ unleased/ -yes -include-ttl
 gives 0 'left of (10m|9m[0-9]+s)$' ttl unleased/a
 
+seq -f '{"key":"sessions/%g","ttl":3600,"value":""}' 10001 | ctl import - >/dev/null
+gives 2 '10000 with a TTL.*longer prefixes' cp -prefix sessions/ copies/ -yes
+
 # ---- -exclude ----
 
 for key in dev/{app,db/host,debug} live/{app,db/host,own/key,stale}; do ctl put $key "${key%%/*}"; done
@@ -187,10 +190,10 @@ gives 2 'not valid JSON.*here -force=empty' put app/a.json -force
 equals "the valid value is kept" '{"a": 1}' "$(ctl get app/a.json)"
 gives 0 '^$' put app/a.json $'{\n"a": }' -force=syntax
 ctl put app/b $'a: 1\n b: 2'
-gives 2 'b.yml is not valid YAML, at line 2: .*1 key would get a value that does not parse' cp app/b app/b.yml -dry-run
+gives 2 'b.yml is not valid YAML, at line 2: ' cp app/b app/b.yml -dry-run
 mkdir files
 for n in {10..39}; do echo '[' >"files/$n.yaml"; done
-gives 2 '29.yaml is not valid YAML.*30 keys would get.*-force=syntax' apply -prefix files/ files -yes
+gives 2 '29.yaml is not valid YAML.*further values do not parse.*-force=syntax' apply -prefix files/ files -yes
 gives 2 '-force=syntax.*here -force=prefix' apply -prefix files files -yes -force
 prints_nothing "nothing is written" ctl ls files
 gives 0 '"revision"' apply -prefix files/ files -yes -json -force=syntax

@@ -93,7 +93,7 @@ for file in "${backups[@]}" -; do
     check "the undo takes it back" cmp after-mistake <(ctl get -all)
 done
 gives 0 'change 4 and delete 1' restore -all old.dump -dry-run -skip-ttl
-gives 0 'undo [0-9]+ -include-ttl$' restore -prefix app/ old.dump -yes -include-ttl
+gives 0 'undo [0-9]+ -include-ttl$' restore -prefix app/ old.dump -yes -include-ttl -force
 equals "-include-ttl restores each TTL, and that of a lease" 'leased 7200 session 3600' \
     "$(ctl get -prefix app/ -json | sed -En 's|.*"app/([a-z]+)".*"ttl":([0-9]+).*|\1 \2|p' | xargs)"
 # shellcheck disable=SC2086 # a list of words
