@@ -147,12 +147,12 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
         {"GET", "/db/?limit=1&since=4", "add &watch"},
         {"GET", "/db/?limit=1&until=4", "prefix, after, limit, stale"},
         {"GET", "/db/?limit=1&limit=2", "limit is given more than once"},
-        {"POST", "/db/?all", "takes none"},
+        {"POST", "/db/?all", "takes dry-run, growth"},
         {"DELETE", "/cluster/members/n?dryrun=1", "mean dry-run?"},
         {"PUT", "/cluster/members/n?dry_run", "mean dry-run?"},
         {"POST", "/cluster/members?dryRun", "mean dry-run?"},
         {"POST", "/cluster/leader?dry-run=1", "takes none"},
-        {"PUT", "/backup?dry-run=1", "takes ignore-backup-auth"},
+        {"PUT", "/backup?force=1", "takes ignore-backup-auth"},
         {"POST", "/join?x", "takes none"},
     };
     struct world *w = start_world(4, &patient);

@@ -409,8 +409,8 @@ START_TEST(the_undo_of_a_revision_needs_the_permission_to_each_key)
     ck_assert_int_eq(a->status, 403);
     ck_assert_str_eq(a->body, "raftd: web may not write every key that this would undo, only \"s/\"\n");
     keys[0].action = UNDO_RESTORE;
-    admits(w, "POST", "/undo?revision=5&dry-run", NULL, "a");
-    admits(w, "POST", "/undo?revision=5", NULL, "a");
+    admits(w, "POST", "/undo?revision=5&dry-run&skip-ttl", NULL, "a");
+    admits(w, "POST", "/undo?revision=5&skip-ttl", NULL, "a");
     ck_assert_uint_eq(fake_history.undos, 1);
     fake_history.undone_count = 1;
     admits(w, "POST", "/undo?revision=5", NULL, "wa");

@@ -1,10 +1,11 @@
 #include "server/service/growth.h"
 
-#include <jansson.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/search_tree.h"
 #include "server/node.h"
 #include "store/kv/kv_store.h"
 #include "wire/cost.h"
@@ -64,7 +65,7 @@ struct tally {
     struct node *node;
     bool may_read;
     struct bytes value;
-    json_t *deleted; /* an object that serves as a set of keys */
+    void *deleted; /* a tsearch tree of views into the entry */
     struct growth growth;
 };
 
@@ -91,12 +92,17 @@ static void add_put(struct tally *t, const struct record *r)
     growth_add(&t->growth, &t->node->options.quotas, &before, r);
 }
 
+static int compare_views(const void *a, const void *b)
+{
+    return view_compare(*(const struct view *)a, *(const struct view *)b);
+}
+
 /* etcd's API lets a transaction delete a key twice. */
 static void add_delete(struct tally *t, struct view key)
 {
-    if (json_object_getn(t->deleted, (const char *)key.data, key.size) != NULL)
+    if (tfind(&key, &t->deleted, compare_views) != NULL)
         return;
-    CHECK(json_object_setn_new_nocheck(t->deleted, (const char *)key.data, key.size, json_true()) == 0);
+    CHECK_ALLOC(tsearch(memcpy(xmalloc(sizeof key), &key, sizeof key), &t->deleted, compare_views) != NULL);
 
     const struct record before = look_up(t, key);
     growth_add(&t->growth, &t->node->options.quotas, &before, &absent);
@@ -160,11 +166,7 @@ static void add_steps(struct tally *t, struct view steps)
 
 struct growth growth_of_entry(struct node *n, const struct entry *e)
 {
-    json_auto_t *deleted = json_object();
-    struct tally t = {.node = n,
-                      .may_read = service_allows(n, USE_LOCAL_READ, NULL),
-                      .value.limit = BYTES_NO_LIMIT,
-                      .deleted = deleted};
+    struct tally t = {.node = n, .may_read = service_allows(n, USE_LOCAL_READ, NULL), .value.limit = BYTES_NO_LIMIT};
     struct command c;
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
@@ -174,6 +176,7 @@ struct growth growth_of_entry(struct node *n, const struct entry *e)
         add_records(&t, c.value);
     else
         add_put(&t, &(struct record){.key = c.key, .value = c.value, .ttl_ms = c.ttl_ms});
+    tdestroy(t.deleted, free);
     bytes_clear(&t.value);
     return t.growth;
 }

@@ -200,7 +200,7 @@ def history():
     call("listChanges", summary=True)
     call("undo", 409, revision=first)
     call("undo", prefix=["undo/", "app/"], to=str(first), seen=second, dry_run=True, diff=True, limit=10)
-    call("undo", all=True, to=str(first), by="ops", dry_run=True)
+    call("undo", all=True, to=str(first), by="ops", dry_run=True, include_ttl=True, skip_ttl=True)
     call("undo", revision=second)
     return first
 

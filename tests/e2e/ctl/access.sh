@@ -74,7 +74,7 @@ for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.
     # shellcheck disable=SC2086 # a list of words
     gives 2 'web may not' -token-file web.token $verb
 done
-gives 2 'up to 1 are written.*line 2 on: web may not' -token-file web.token import - \
+gives 2 'nothing was written.*line 2 on: web may not' -token-file web.token import - \
     <<<$'{"key":"web/first","value":"1"}\n{"key":"a","value":"1"}'
 revision=$(ctl put a 1 -json | tr -cd 0-9)
 for answer in -yes -dry-run; do

@@ -43,7 +43,7 @@ for verb in get del; do
 done
 gives 3 'delete 3 keys with the prefix app/.*-yes' del -prefix app/
 gives 0 '^This will delete all keys in the cluster: 4 keys$' del -all -dry-run -yes
-gives 0 "Deleted 3 keys. To take this back: RAFTCTL_SERVERS=$follower raftctl undo [0-9]+$" \
+gives 0 "Deleted 3 keys. To take this back: RAFTCTL_SERVERS=$follower raftctl undo [0-9]+ -include-ttl$" \
     -servers "$follower" del -prefix app/ -yes
 deletion=${said##* }
 gives 0 '^apple$' ls
