@@ -36,7 +36,7 @@ static void fail(const struct gitignore *g)
 {
     errx(EXIT_LOCAL_ERROR,
          "nothing was changed: git failed in %s. Finding the files that it ignores needs git and a work tree; "
-         "without them, give -no-gitignore and use -exclude",
+         "without them, give -no-gitignore -force=local, and use -exclude",
          g->directory);
 }
 

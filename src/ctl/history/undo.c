@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <err.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -168,6 +169,35 @@ static void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
          "nothing was changed, because keys have changed since the dry run: try again, or add -force=changed");
 }
 
+/* ---- to the leader ---- */
+
+enum pass { PASS_DRY_RUN, PASS_UNDO };
+
+static enum outcome send_undo(struct client *client, const struct undoing *u, enum pass pass)
+{
+    struct request r = {.http.method = "POST", .response_ms = UNDO_RESPONSE_MS, .at_most_once = pass == PASS_UNDO};
+
+    if (u->revision != 0)
+        http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);
+    else
+        http_set_path(&r.http, "/undo?to=%s%s", u->to.text, u->args->prefix_count == 0 ? "&all" : "");
+    operand_add_prefixes(u->args, &r.http);
+    operand_add_parameter(&r.http, "by", u->args->by);
+    if (u->seen != 0)
+        http_add_to_path(&r.http, "&seen=%ld", u->seen);
+    if (u->args->include_ttl)
+        http_add_to_path(&r.http, "&include-ttl");
+    if (u->skips_ttl)
+        http_add_to_path(&r.http, "&skip-ttl");
+    if (pass == PASS_DRY_RUN)
+        http_add_to_path(&r.http, "&dry-run%s", preview_shows_values(u->args) ? "&diff" : "");
+    const enum outcome outcome = client_request(client, &r);
+    http_request_clear(&r.http);
+    return outcome;
+}
+
+/* ---- objections ---- */
+
 /* `revision` 0: at present. */
 static bool lacks_keys(struct client *client, const struct operand *prefix, long revision)
 {
@@ -200,38 +230,69 @@ static void check_empty_prefixes(struct ctl *ctl, const json_t *plan)
                                      empty.text);
 }
 
-/* Returns whether the plan names all keys of the group. */
-static bool note_group(struct siblings *siblings, const json_t *plan, const struct group *group)
+/* The user who names both app and app-dev/ wants both. */
+static bool has_longer_prefix(const struct arguments *args, const struct siblings *siblings, struct view key)
 {
-    const json_t *keys = json_object_get(plan, group->list);
+    bool is_found = false;
+
+    for (int i = 0; i < args->prefix_count && !is_found; i++) {
+        struct operand other = operand_parse(args->prefixes[i]);
+
+        is_found = other.decoded_size > siblings->prefix->decoded_size &&
+                   view_starts_with(key, view_of(other.decoded, other.decoded_size));
+        operand_clear(&other);
+    }
+    return is_found;
+}
+
+static void note_group(const struct arguments *args, struct siblings *siblings, const json_t *keys)
+{
     uint8_t decoded[COMMAND_KEY_MAX];
 
     for (size_t i = 0; i < json_array_size(keys); i++) {
         struct view key = view_of_text(field_text_at(keys, i));
 
         (void)key_decode(key, decoded, &key);
-        siblings_note_changed(siblings, key);
+        if (!has_longer_prefix(args, siblings, key))
+            siblings_note_changed(siblings, key);
     }
-    return (long)json_array_size(keys) == field_number(plan, group->count);
 }
 
-/* If the plan does not name all its keys, any key of the prefix may be among them. */
-static void check_siblings(struct ctl *ctl, const json_t *plan, const struct operand *prefix)
+/* A plan names only its first keys, so the siblings get a dry run of their own. */
+static void note_changed_siblings(struct ctl *ctl, const struct undoing *u, struct siblings *siblings, unsigned next)
+{
+    bytes_auto_t longer = {.limit = BYTES_NO_LIMIT};
+    struct arguments args = ctl->args;
+    struct undoing part = *u;
+
+    bytes_printf(&longer, "%s%%%02X", siblings->prefix->encoded, next);
+    bytes_append_char(&longer, '\0');
+    args.prefixes = (const char *[]){(const char *)longer.data};
+    args.prefix_count = 1;
+    args.diff = args.show_secrets = false;
+    part.args = &args;
+    const enum outcome outcome = send_undo(&ctl->client, &part, PASS_DRY_RUN);
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+
+    json_auto_t *plan = fields_parse(&ctl->client.body);
+    note_group(&ctl->args, siblings, json_object_get(plan, restored.list));
+    note_group(&ctl->args, siblings, json_object_get(plan, deleted.list));
+}
+
+static void check_siblings(struct ctl *ctl, const struct undoing *u, long to, const struct operand *prefix)
 {
     struct siblings siblings = {.prefix = prefix};
 
-    if (note_group(&siblings, plan, &restored) && note_group(&siblings, plan, &deleted)) {
-        siblings_note_listing(&siblings, &ctl->client, 0, siblings_note);
-    } else {
-        siblings = (struct siblings){.prefix = prefix};
-        siblings_note_listing(&siblings, &ctl->client, field_number(plan, "to"), siblings_note_changed);
-        siblings_note_listing(&siblings, &ctl->client, 0,
-                              siblings.changed.count > 0 ? siblings_note : siblings_note_changed);
-    }
+    siblings_note_listing(&siblings, &ctl->client, to, siblings_note);
+    siblings_note_listing(&siblings, &ctl->client, 0, siblings_note);
+    for (unsigned next = 0; next < countof(siblings.continues_with); next++)
+        if (siblings.continues_with[next])
+            note_changed_siblings(ctl, u, &siblings, next);
     siblings_object(&siblings, &ctl->args);
 }
 
-static void raise_objections(struct ctl *ctl, const json_t *plan)
+static void raise_objections(struct ctl *ctl, const struct undoing *u, const json_t *plan)
 {
     const struct arguments *args = &ctl->args;
 
@@ -242,7 +303,7 @@ static void raise_objections(struct ctl *ctl, const json_t *plan)
     for (int i = 0; i < args->prefix_count; i++) {
         struct operand prefix = operand_parse(args->prefixes[i]);
 
-        check_siblings(ctl, plan, &prefix);
+        check_siblings(ctl, u, field_number(plan, "to"), &prefix);
         operand_clear(&prefix);
     }
     check_empty_prefixes(ctl, plan);
@@ -255,7 +316,7 @@ static void exit_without_work(struct ctl *ctl, const struct undoing *u, const js
         print_group(plan, &skipped);
         print_group(plan, &left);
     }
-    raise_objections(ctl, plan);
+    raise_objections(ctl, u, plan);
     consent_exit_if_objected();
     if (field_number(plan, left.count) > 0)
         errx(EXIT_UNMET,
@@ -388,32 +449,7 @@ static void exit_below_compact_revision(struct ctl *ctl, const struct undoing *u
     exit(EXIT_REFUSED);
 }
 
-/* ---- to the leader ---- */
-
-enum pass { PASS_DRY_RUN, PASS_UNDO };
-
-static enum outcome send_undo(struct client *client, const struct undoing *u, enum pass pass)
-{
-    struct request r = {.http.method = "POST", .response_ms = UNDO_RESPONSE_MS, .at_most_once = pass == PASS_UNDO};
-
-    if (u->revision != 0)
-        http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);
-    else
-        http_set_path(&r.http, "/undo?to=%s%s", u->to.text, u->args->prefix_count == 0 ? "&all" : "");
-    operand_add_prefixes(u->args, &r.http);
-    operand_add_parameter(&r.http, "by", u->args->by);
-    if (u->seen != 0)
-        http_add_to_path(&r.http, "&seen=%ld", u->seen);
-    if (u->args->include_ttl)
-        http_add_to_path(&r.http, "&include-ttl");
-    if (u->skips_ttl)
-        http_add_to_path(&r.http, "&skip-ttl");
-    if (pass == PASS_DRY_RUN)
-        http_add_to_path(&r.http, "&dry-run%s", preview_shows_values(u->args) ? "&diff" : "");
-    const enum outcome outcome = client_request(client, &r);
-    http_request_clear(&r.http);
-    return outcome;
-}
+/* ---- the undo ---- */
 
 /* The caller owns the response. With -json it has been printed. */
 static json_t *ask(struct ctl *ctl, struct undoing *u, enum pass pass)
@@ -470,7 +506,12 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
         exit_without_work(ctl, u, plan);
     if (!ctl->args.json)
         print_plan(&ctl->client, u, plan);
-    raise_objections(ctl, plan);
+    raise_objections(ctl, u, plan);
+    if (field_number(plan, left.count) > 0)
+        consent_object_unless_forced(&ctl->args, PROBLEM_INCOMPLETE,
+                                     "this leaves keys that another user has changed since, such as %s. To undo them "
+                                     "too, use -prefix without -by",
+                                     field_text_at(json_object_get(plan, left.list), 0));
     bind_to_plan(u, plan);
 }
 

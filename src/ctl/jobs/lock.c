@@ -190,7 +190,7 @@ static void acquire(struct lock *lock)
 
 /* ---- holding it ---- */
 
-/* The condition keeps the request from touching the key of a later holder. NULL means GET. */
+/* The condition keeps the request from touching the key of a later holder. */
 static enum outcome ask_as_holder(struct lock *lock, const char *method, uint64_t deadline_ms)
 {
     uint64_t attempt_ms = tenths_ms(lock, ATTEMPT_TENTHS);
@@ -297,18 +297,18 @@ static int supervise(struct lock *lock, struct process_tree *family, const struc
 }
 
 /* The deletion cannot show a loss: if its response is lost, the retry finds the key gone too. So a
- * read comes first. If the cluster does not answer that, the lock counts as held, because the job
- * has ended before the key could expire, and a failure would make a script repeat the job. */
+ * renewal comes first, which unlike a read is exempt from rate limits. If the cluster answers
+ * neither, the lock counts as held, because the job has ended before the key could expire, and a
+ * failure would make a script repeat the job. */
 static void release(struct lock *lock)
 {
     const struct client *client = lock->client;
     const uint64_t deadline_ms = clock_now_ms() + MIN(client->options.timeout_ms, tenths_ms(lock, EXPIRES_AT));
-    enum outcome outcome = ask_as_holder(lock, NULL, deadline_ms);
+    const enum outcome renewal = ask_as_holder(lock, "PATCH", deadline_ms);
+    const enum outcome outcome = renewal != OUTCOME_UNMET ? ask_as_holder(lock, "DELETE", deadline_ms) : renewal;
 
-    if (outcome == OUTCOME_UNMET)
+    if (renewal != OUTCOME_DONE && outcome == OUTCOME_UNMET)
         note_loss(lock, "its key was deleted or overwritten");
-    if (outcome == OUTCOME_DONE)
-        outcome = ask_as_holder(lock, "DELETE", deadline_ms);
     if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
         warnx("%s remains locked until it expires: %s", lock->key, client->response.why.text);
 }

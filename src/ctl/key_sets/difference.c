@@ -143,6 +143,8 @@ static void compare_wanted_key(struct difference *d, const struct record *wanted
 {
     if (d->wanted->only_missing && record_exists(present))
         keep_existing_key(d, wanted, present);
+    else if (d->wanted->is_backup && record_expires(wanted) && is_as_wanted(d, wanted, present))
+        preview_count(&d->preview, FATE_UNCHANGED);
     else if (skips_for_ttl(d, wanted, present))
         skip_timed_key(d, wanted->key);
     else

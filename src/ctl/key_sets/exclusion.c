@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/io/exit_status.h"
+#include "wire/key.h"
 
 void exclusion_check(const char *const *globs)
 {
@@ -49,10 +50,21 @@ static bool glob_matches(const char *glob, struct view name, mode_t type)
     return matches;
 }
 
+/* A pattern may be copied from a preview, which prints names percent-encoded. */
+static bool glob_matches_encoded(const char *glob, struct view name, mode_t type)
+{
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
+
+    if (strchr(glob, '%') == NULL)
+        return false;
+    key_encode(&encoded, name);
+    return glob_matches(glob, bytes_view(&encoded), type);
+}
+
 bool exclusion_matches(const char *const *globs, struct view name, mode_t type)
 {
     for (; *globs != NULL; globs++)
-        if (glob_matches(*globs, name, type))
+        if (glob_matches(*globs, name, type) || glob_matches_encoded(*globs, name, type))
             return true;
     return false;
 }

@@ -31,7 +31,11 @@ void siblings_note(struct siblings *s, struct view key)
 {
     struct view rest;
 
-    if (take_rest(s, key, &rest) && !is_sibling(rest))
+    if (!take_rest(s, key, &rest))
+        return;
+    if (is_sibling(rest))
+        s->continues_with[rest.data[0]] = true;
+    else
         s->is_whole_name = true;
 }
 
@@ -73,6 +77,7 @@ void siblings_note_listing(struct siblings *s, struct client *client, long revis
 void siblings_object(const struct siblings *s, const struct arguments *args)
 {
     if (s->is_whole_name && s->changed.count > 0)
-        consent_object_unless_forced(args, PROBLEM_PREFIX, "the prefix %s also includes %s: use the prefix %s/",
-                                     s->prefix->encoded, s->changed.text, s->prefix->encoded);
+        consent_object_unless_forced(args, PROBLEM_PREFIX,
+                                     "the prefix %s also includes %s: end it with a slash or other punctuation",
+                                     s->prefix->encoded, s->changed.text);
 }

@@ -91,10 +91,15 @@ static void check_overlap(const struct copy *c)
 /* A pattern with the prefix would match nothing, and so protect nothing. */
 static void check_globs(const char *const *globs, const struct operand *prefix)
 {
-    for (; *globs != NULL; globs++)
-        if (view_starts_with(view_of_text(*globs), view_of_operand(prefix)))
+    for (; *globs != NULL; globs++) {
+        const char *path = *globs;
+
+        if (path[0] == '/' && prefix->decoded[0] != '/')
+            path++;
+        if (view_starts_with(view_of_text(path), view_of_operand(prefix)))
             errx(EXIT_USAGE, "-exclude is relative to the prefix: did you mean the pattern /%s? If not, write ./%s",
-                 *globs + prefix->decoded_size, *globs);
+                 path + prefix->decoded_size, path);
+    }
 }
 
 static void open_prefix(struct ctl *ctl, struct copy *c)

@@ -39,8 +39,8 @@ eventually "and there are later backups, without the prefix" 10 has_later_backup
 
 cut='the history begins with revision [0-9]+ of .*raftctl undo -prefix'
 gives 1 "no matching change.*$cut" history -prefix none/
-gives 0 "noise.*$cut" history -since "$evening"
-gives 0 "noise.*$cut" history -since "$revision"
+gives 2 "noise.*$cut" history -since "$evening"
+gives 2 "noise.*$cut" history -since "$revision"
 latest=$(ctl put other 3 -json | grep -oP '"etag":\K[0-9]+')
 gives 0 'changed other$' history -since $((latest - 1))
 

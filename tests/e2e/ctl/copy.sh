@@ -126,6 +126,9 @@ for key in dev/{app,db/host,debug} live/{app,db/host,own/key,stale}; do ctl put 
 gives 64 'relative to the prefix: did you mean the pattern /db/' cp -prefix dev/ live/ -exclude live/db/ -yes
 gives 0 'skip dev/db/host: it matches -exclude' cp -prefix dev/ live/ -prune -exclude db/ -exclude /own -exclude 'de*' -yes
 equals "a promotion leaves the excluded keys alone" 'app "dev" db/host "live" own/key "live"' "$(pairs live/)"
+ctl put 'dev/my db' dev
+for pattern in 'my db' my%20db; do gives 0 'skip dev/my%20db' cp -prefix dev/ live/ -exclude "$pattern" -dry-run; done
+ctl del 'dev/my db'
 ctl put dev/debug newest
 gives 0 Done mv -prefix dev/ live/ -exclude host -exclude debug -yes
 equals "mv leaves them where they are" 'db/host "dev" debug "newest"' "$(pairs dev/)"

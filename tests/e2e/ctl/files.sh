@@ -227,6 +227,9 @@ gives 2 'git ignores files in repo/conf: .*Add -gitignore.*-no-gitignore' apply 
 greps_nothing "the preview does not print them" hunter2 <<<"$said"
 prints_nothing "and nothing is published" ctl ls r/
 gives 0 'create r/.env' apply -prefix r/ repo/conf -no-gitignore -dry-run
+touch repo/conf/.port.swp
+gives 2 'look local: .port.swp. ' apply -prefix r/ repo/conf -no-gitignore -exclude nested -dry-run
+rm repo/conf/.port.swp
 gives 64 'not both' apply -prefix r/ repo/conf -no-gitignore -gitignore
 matches "without git, a work tree is refused" 'git: No such file.*-no-gitignore.*74$' \
     "$(env PATH="$dir/none" "$raftctl" apply -prefix r/ repo/conf -yes 2>&1 || echo $?)"

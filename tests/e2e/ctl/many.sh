@@ -45,7 +45,7 @@ gives 3 'delete 3 keys with the prefix app/.*-yes' del -prefix app/
 gives 0 '^This will delete all keys in the cluster: 4 keys$' del -all -dry-run -yes
 gives 0 "Deleted 3 keys. To take this back: RAFTCTL_SERVERS=$follower raftctl undo [0-9]+ -include-ttl$" \
     -servers "$follower" del -prefix app/ -yes
-deletion=${said##* }
+deletion=$(grep -oP 'undo \K[0-9]+' <<<"$said")
 gives 0 '^apple$' ls
 gives 1 'no key begins' del -prefix app/ -yes
 gives 0 'app/brief "x"$' get -prefix app/ -at $((deletion - 1))
@@ -138,7 +138,7 @@ gives 2 'only in backups' -servers "$follower" get secret -at "$written"
 gives 0 "^\\{\"floor\":$replaced\\}$" -servers "$follower" compact "$written" -json
 gives 2 future compact 999999999 -yes
 gives 1 "the history begins. [^ ]+ raftctl history -revision $replaced -diff shows" undo "$replaced" -yes
-gives 0 '-old.*\+new' history -revision "$replaced" -diff
+gives 0 '-old.*\+new' history -revision "$replaced" -diff -show-secrets
 
 # ---- members ----
 

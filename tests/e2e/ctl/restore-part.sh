@@ -139,7 +139,7 @@ ctl put hot-dev/x new
 ctl put job1 1
 ctl put job2 1
 ctl get -all >before
-gives 2 'prefix hot also includes hot-dev/x: use the prefix hot/, or add -force=prefix' restore -prefix hot hot.dump -yes -force
+gives 2 'prefix hot also includes hot-dev/x: end it with a slash.* or add -force=prefix' restore -prefix hot hot.dump -yes -force
 gives 2 'prefix hot also includes hot-dev/x' del -prefix hot -yes
 gives 2 'prefix hot also includes hot-dev/x' undo -prefix hot -to "$revision" -yes
 gives 2 'prefix hot-d also includes hot-dev/x' del -prefix hot-d -yes -json
@@ -150,7 +150,13 @@ for prefix in hot/ hot-dev hot- job 'hot -force=prefix'; do
     gives 0 '^This will delete [^:]*$' del -prefix $prefix -dry-run
 done
 gives 0 'delete 2 keys' undo -prefix job -to "$revision" -dry-run
+gives 0 'restore 1 key' undo -prefix hot -prefix hot-dev/ -to "$revision" -dry-run
 gives 0 'Done' restore -prefix hot hot.dump -yes -force=prefix
+set_key mark 1
+seq -f '{"key":"hot/%g","value":""}' 150 | ctl import - >/dev/null
+gives 0 'delete 150 keys' undo -prefix hot -to "$revision" -dry-run # hot-dev/ does not change
+ctl del hot-dev/x
+gives 2 'prefix hot also includes hot-dev/x' undo -prefix hot -to "$revision" -dry-run
 
 # ---- a second, empty cluster ----
 

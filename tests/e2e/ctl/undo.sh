@@ -76,9 +76,10 @@ restore web/b
     \+old.*
 Taking the changes of web to all keys back to revision $then will
   restore 2 keys: web/a, web/b
-  leave 1 key that another user has changed since: web/c$" undo -by web -to "$then" -diff -dry-run
+  leave 1 key that another user has changed since: web/c$" undo -by web -to "$then" -diff -dry-run -force=incomplete
+gives 2 'another user has changed since, such as web/c.*-force=incomplete' undo -by web -to "$then" -yes -force
 web gives 2 'may not write' undo -by web -to "$then" -yes
-gives 0 'Done: 2 restored, 0 deleted, 0 skipped. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo ([0-9]+)$' undo -by web -to "$then" -yes
+gives 0 'Done: 2 restored, 0 deleted, 0 skipped. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo ([0-9]+)$' undo -by web -to "$then" -yes -force=incomplete
 undone=${BASH_REMATCH[1]}
 gives 0 $'^secret "new"\nweb/a "port 80.nworkers 4.n"\nweb/b "old"\nweb/c "mended"$' get -all
 check "the log names the user" grep -q "changes undone: user=alice .* revision=$undone .* by=\"web\"" node.1.log

@@ -265,6 +265,8 @@ ctl user limit job -write-bytes 512K
 gives 0 'Imported 10 keys' -token-file job.token -timeout 5 -servers "$(at "$(followers | head -n 1)")" import large.jsonl
 ctl user limit job -write-bytes 0 -requests 1
 gives 0 '("ready":true.*){3}' -token-file job.token status -json
+gives 0 '^$' -token-file job.token lock busy -ttl 1h -timeout $((2 * slow)) -- true
+gives 1 'no such key' get lock/busy
 ctl user limit job -requests 0
 ctl user add small write -out small.token
 ctl user limit small -write-bytes 1K

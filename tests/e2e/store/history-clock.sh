@@ -53,9 +53,9 @@ reads_back app/key {first,third}7200 {first,third}-7200
 # ---- what users type ----
 
 berlin=CET-1CEST,M3.5.0,M10.5.0/3
-TZ=$berlin gives 0 '^raftctl: 2100-07-01 14:00:00 CEST \(UTC\+0200\) is in the future, so the current time is used
+TZ=$berlin gives 1 '^raftctl: 2100-07-01 14:00:00 CEST \(UTC\+0200\) is in the future, so the current time is used
 The time is taken as 2100-07-01 14:00:00 CEST \(UTC\+0200\)\.
-Nothing to undo' undo -prefix app/ -to "$(LC_ALL=C date -u -d '2100-07-01 12:00')"
+raftctl: nothing was changed, because -to is in the future' undo -prefix app/ -to "$(LC_ALL=C date -u -d '2100-07-01 12:00')"
 TZ=Europe/Berlim gives 64 'the zone in TZ is not installed' get -at 00:00 app/key
 TZ=Europe/Berlim gives 0 'times are shown in UTC' history app/key
 # A locale of its own, since a machine may have none but C.
