@@ -864,6 +864,32 @@ static enum directory_change replace_uninterrupted(struct directory *f, const st
     return r.old != NULL ? DIRECTORY_REPLACED : DIRECTORY_CREATED;
 }
 
+/* False: see errno. */
+static bool create_file(const struct place *p, struct view value)
+{
+    const int fd = openat(p->fd, p->part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+
+    if (fd < 0)
+        return false;
+    const bool is_written = write_all(fd, value);
+    if (close(fd) == 0 && is_written)
+        return true;
+    const int cause = errno;
+    unlinkat(p->fd, p->part, 0);
+    errno = cause;
+    return false;
+}
+
+static enum directory_change create_uninterrupted(struct directory *f, const struct place *p, struct view value)
+{
+    const sigset_t before = block_signals();
+
+    if (!create_file(p, value))
+        fail(f, p->reached);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return DIRECTORY_CREATED;
+}
+
 enum directory_change directory_write(struct directory *f, struct view name, struct view value)
 {
     const struct place p = find_place(f, name, ARE_MADE);
@@ -873,6 +899,8 @@ enum directory_change directory_write(struct directory *f, struct view name, str
         fail_on_the_way(f, &p);
     bytes_reset(&f->last_written);
     bytes_append(&f->last_written, name.data, name.size);
+    if (f->creates_in_place)
+        return create_uninterrupted(f, &p, value);
     return replace_uninterrupted(f, &p, r);
 }
 

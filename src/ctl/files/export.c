@@ -538,6 +538,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
     directory_open(&e.directory, args->operands[0], (struct directory_filter){});
+    e.directory.creates_in_place = !args->follow && directory_was_empty(&e.directory);
     if (args->prune)
         open_manifest(&e);
     check_spellings(&e);
