@@ -40,6 +40,10 @@ void growth_add(struct growth *g, const struct quota_list *list, const struct re
             g->net.prefixes[i] += bytes;
     if (bytes > 0)
         g->of_some_key |= matches;
+    if (bytes < 0)
+        g->relieved |= matches;
+    if (after->key.size > 0)
+        g->written |= matches;
 }
 
 quota_set growth_of_prefixes(const struct growth *g)

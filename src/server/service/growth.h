@@ -11,7 +11,8 @@
 
 struct growth {
     struct service_growth net;
-    quota_set of_some_key; /* the prefixes in which at least one key grows */
+    quota_set of_some_key;       /* the prefixes in which at least one key grows */
+    quota_set written, relieved; /* those in which a key is set, and in which one shrinks or goes */
 };
 
 /* Counts a key that changes from `before` to `after`. A record without a key stands for an absent

@@ -46,8 +46,9 @@ quota_set service_quotas_of(const struct node *n, const struct service_write *w)
 
 quota_set service_quotas_reject(struct node *n, const struct growth *g)
 {
+    const quota_set without_relief = g->written & ~g->relieved;
     struct shared *s = node_lock(n);
-    quota_set full = quotas_reject(s, growth_of_prefixes(g));
+    quota_set full = quotas_reject(s, growth_of_prefixes(g) | without_relief);
 
     if (full == 0)
         full = quotas_reject_move(s, g->of_some_key);

@@ -62,7 +62,7 @@ etcd_call 2 kv/txn "{\"failure\":[{\"request_put\":{\"key\":\"$(base64_of team/a
 matches "also for a put in any branch" "$FULL" "$body"
 equals "rejections are counted" 7 "$(metric_of 1 'raftd_prefix_rejections_total{prefix="team\/a\/"}')"
 
-# ---- a change that does not make it grow ----
+# ---- a change that shrinks it ----
 
 etcd_put() { printf '{"request_put":{"key":"%s","value":"%s"}}' "$(base64_of "team/a/$1")" "$(base64_of "$2")"; }
 etcd_delete() { printf '{"request_delete_range":{"key":"%s"}}' "$(base64_of "team/a/$1")"; }
@@ -70,7 +70,7 @@ if_absent="\"compare\":[{\"key\":\"$(base64_of team/a/1)\",\"target\":\"VERSION\
 is_rejected_by_etcd() { matches "$1 is rejected" "$FULL" "$body"; }
 rename() { post_lines 1 /txn "{\"key\":\"team/a/$1\",\"delete\":true}" "{\"key\":\"team/a/$2\",\"value\":\"$3\"}"; }
 
-answers PUT 1 /db/team/a/1 204 --data-binary @value
+answers PUT 1 /db/team/a/1 507 --data-binary @value
 answers PUT 2 /db/team/a/2 204 -d 12345678 -H 'Raftd-Forward: 1'
 http POST 1 "/undo?revision=$(header Raftd-Index)"
 is_rejected "an undo to a larger value"
