@@ -14,7 +14,8 @@ const MYSQL_PASSWORD = /:([^ \t\r\n"<>:]+|:)@tcp\(/;
 
 const NAME = /[\w.[\]-]+/g;
 const FIELD_ONLY = /^authorization$|[^a-z]key$/i; // APP_KEY and signingKey
-const SECRET_MANIFEST = /kind[ \t\\"']*:[ \t\\"']*Secret(?![\w.[\]-])/, DATA_FIELD = /^(data|stringData)$/; // Kubernetes
+const SECRET_MANIFEST = /kind[ \t\\"']*:[ \t\\"']*Secret(?![\w.[\]-])/; // Kubernetes
+const DATA_FIELD = /^(data|stringData)$/;
 const REST_OF_TAG = /[^<>]*>/y, ATTRIBUTE_END = /">/y, OPTION_END = / [ \t]*/y;
 const ASSIGNMENT = /[\\"'\]]*[ \t]*(=>|:=|[=:])[ \t]*/y;
 // Within a line, token-service:8080 is a port, or the tag of an image.

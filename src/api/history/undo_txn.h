@@ -1,5 +1,5 @@
-/* undo_txn.h -- an undo that includes keys with a TTL. The entry of an undo skips such keys, so this
- * undo is written as an ordinary transaction, and has the limits of POST /txn. */
+/* undo_txn.h -- an undo that includes keys with a TTL. The entry of an undo skips such keys, so
+ * this undo is written as an ordinary transaction, and has the limits of POST /txn. */
 #ifndef API_HISTORY_UNDO_TXN_H
 #define API_HISTORY_UNDO_TXN_H
 

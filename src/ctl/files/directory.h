@@ -40,8 +40,8 @@ struct directory {
     size_t count, capacity;
     json_t *subdirectories;    /* their names, as the keys of an object */
     bool may_lose_permissions; /* the caller sets it; see directory_find_loss */
-    /* The caller may set this if all files are new, and no program reads them yet. They then need no
-     * drafts, whose renaming would add half to the time. */
+    /* The caller may set this if all files are new, and no program reads them yet. They then need
+     * no drafts, whose renaming would add half to the time. */
     bool creates_in_place;
     bool has_removed;            /* a listed name may since exist in another spelling */
     struct bytes formatted_path; /* the buffer for directory_format_path */

@@ -111,19 +111,21 @@ static void add_tracked(struct gitignore *g, char *name)
     }
 }
 
+/* In a submodule or a linked work tree, .git is a file. */
 static bool has_repository(const char *directory)
 {
-    return access(path_add(directory, "/.git/objects").text, F_OK) == 0 || errno == ENOTDIR; /* .git may be a file */
+    return access(path_add(directory, "/.git/objects").text, F_OK) == 0 || errno == ENOTDIR;
 }
 
-/* git cannot be asked, because it also fails if it is missing, or distrusts the owner. */
+/* git cannot be asked, because it also fails if it is missing, or distrusts the owner. A path
+ * that is no directory is left for the caller to report. */
 bool gitignore_finds_work_tree(const char *directory)
 {
     char *path = realpath(directory, NULL);
     bool is_found = getenv("GIT_WORK_TREE") != NULL;
     struct stat about;
 
-    if (path == NULL || stat(path, &about) != 0 || !S_ISDIR(about.st_mode)) { /* the caller reports that */
+    if (path == NULL || stat(path, &about) != 0 || !S_ISDIR(about.st_mode)) {
         free(path);
         return false;
     }

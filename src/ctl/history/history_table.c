@@ -108,7 +108,7 @@ static bool gets_diff(const struct history_table *table, const json_t *change)
     return table->args->diff && can_have_diff(change) && !is_masked(table->args, change);
 }
 
-/* Who names one key asks for its values. */
+/* The history of one key counts as a request for its values. */
 static bool shows_values(const struct history_table *table)
 {
     return table->rows == HISTORY_OF_KEY || preview_shows_values(table->args);

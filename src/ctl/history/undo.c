@@ -29,8 +29,10 @@ struct undoing {
     const struct arguments *args;
     uint64_t revision; /* 0: it takes the prefixes back to `to` */
     struct when to;
-    long seen;       /* it fails if one of their keys has changed after this revision; 0: it does not */
-    bool skips_ttl;  /* a leader of 0.9.0 rejects the parameter, so it is sent only once it is needed */
+    /* It fails if one of their keys has changed after this revision; 0: it does not. */
+    long seen;
+    /* A leader of 0.9.0 rejects the parameter, so it is sent only once it is needed. */
+    bool skips_ttl;
     bool overwrites; /* it may change keys that were written after the dry run */
 };
 

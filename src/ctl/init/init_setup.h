@@ -63,8 +63,8 @@ time_t setup_choose_successor_end(struct setup *s, const struct arguments *args,
 /* Adds the user to the machine's users file. */
 void setup_admit(struct setup *s, const struct machine *m, const struct new_user *user);
 
-/* Writes the files unless there is an objection (consent.h), prints the steps, frees `s`, and returns
- * the exit status. */
+/* Writes the files unless there is an objection (consent.h), prints the steps, frees `s`, and
+ * returns the exit status. */
 int setup_finish(struct setup *s, const struct arguments *args);
 
 #endif

@@ -66,8 +66,8 @@ void steps_start_archiver(struct steps *s, const struct machine *m, const struct
 void steps_upload_backup(struct steps *s);
 /* Adds the command that runs LAYOUT_SCRIPT. */
 void steps_run_script(struct steps *s);
-/* Adds the command that checks the uploads. `identity` is a placeholder for the private key, or NULL
- * if the top directory has the key. */
+/* Adds the command that checks the uploads. `identity` is a placeholder for the private key, or
+ * NULL if the top directory has the key. */
 void steps_check_uploads(struct steps *s, const char *identity);
 
 /* `end` is when the new certificates expire, or 0 if there are none. */

@@ -44,8 +44,8 @@ struct wanted_keys {
     bool is_backup;    /* if true, the wanted keys have their TTLs, and any value is accepted */
     /* May be NULL. It is not called for keys that match -exclude. */
     struct absence (*explain_absence)(void *context, const struct record *present);
-    /* If true, deleting keys requires consent when the source and the cluster have no key in common.
-     * The user has then probably named the wrong source. */
+    /* If true, deleting keys requires consent when the source and the cluster have no key in
+     * common. The user has then probably named the wrong source. */
     bool must_share_a_key;
     /* True if the source has only placeholder files such as .gitkeep. Deleting any key then
      * requires consent. */

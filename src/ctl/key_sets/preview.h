@@ -1,7 +1,7 @@
 /* preview.h -- shows the changes that raftctl apply, cp, mv or the restore of a prefix is about to
  * make (difference.h). Each key's change is printed as the key is processed, and the totals follow.
- * Without -diff, the preview lists at most PREVIEW_KEYS_MAX keys for each kind of change, with their
- * sizes. It prints no value then, because no rule recognizes every secret. */
+ * Without -diff, the preview lists at most PREVIEW_KEYS_MAX keys for each kind of change, with
+ * their sizes. It prints no value then, because no rule recognizes every secret. */
 #ifndef CTL_KEY_SETS_PREVIEW_H
 #define CTL_KEY_SETS_PREVIEW_H
 

@@ -13,7 +13,7 @@
 /* Set only `prefix`. */
 struct siblings {
     const struct operand *prefix;
-    bool is_whole_name;                 /* the prefix looks like the complete name of a key or directory */
+    bool is_whole_name;                 /* the prefix seems to name a key or directory */
     bool continues_with[UINT8_MAX + 1]; /* the bytes that follow the prefix in any sibling */
     struct key_names changed;
 };

@@ -122,7 +122,7 @@ gives 2 '10000 with a TTL.*longer prefixes' cp -prefix sessions/ copies/ -yes
 
 # ---- -exclude ----
 
-for key in dev/{app,db/host,debug} live/{app,db/host,own/key,stale}; do ctl put $key "${key%%/*}"; done
+for key in dev/{app,db/host,debug} live/{app,db/host,own/key,stale}; do ctl put "$key" "${key%%/*}"; done
 gives 64 'relative to the prefix: did you mean the pattern /db/' cp -prefix dev/ live/ -exclude live/db/ -yes
 gives 0 'skip dev/db/host: it matches -exclude' cp -prefix dev/ live/ -prune -exclude db/ -exclude /own -exclude 'de*' -yes
 equals "a promotion leaves the excluded keys alone" 'app "dev" db/host "live" own/key "live"' "$(pairs live/)"
