@@ -66,7 +66,7 @@ done
 txn "no line" 400 </dev/null
 answers POST 1 /txn 400 -L -d "$good" -H 'If-Match: "1"'
 answers POST 1 /txn 400 -L -d "$good" -H 'If-None-Match: *'
-answers POST 1 '/txn?dry-run' 400 -L -d "$good"
+answers POST 1 '/txn?dryrun' 400 -L -d "$good"
 answers GET 1 /txn 405
 txn "a key that comes again much later" 400 < <(seq -f '{"key":"no/%g","value":""}' 5000 && echo '{"key":"no/7","etag":0}')
 matches "names that line" 'line 5001: duplicate key' "$body"
