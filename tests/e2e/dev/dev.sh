@@ -101,8 +101,10 @@ ends SIGKILL 137
 check "the end of the input ends it" timeout "$patience" "${dev[@]}" </dev/null
 timeout "$patience" "${dev[@]}" <>keyboard | true
 matches "so does a closed output" '^(0|141)$' "${PIPESTATUS[0]}"
+eventually "and its members end" 20 all_gone
 echo quit | timeout "$patience" script -qec "${dev[*]@Q}" terminal >/dev/null
 equals "on a terminal each member has its colour" 4 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
+eventually "they end with the terminal" 20 all_gone
 
 RAFTD_THREADS=many refuses 'many.*has exited.*status 1$' -detach -dir failing
 detach() {
