@@ -184,7 +184,7 @@ def old_records_that_etcd_has_compacted():
     with raftd() as client:
         changes = raftctl("history", "-revision", str(compacted), "-diff")
         assert 'changed a: "2"' in changes and "created b" in changes, changes
-        raftctl("undo", "-yes", str(compacted))
+        raftctl("undo", "-yes", "-skip-ttl", str(compacted))
         same((client.get(b"a").value, client.get(b"b")), (b"2", None))
         until(lambda: b"\nraftd_map_scrubs_total 1\n" in plain(PORT, "GET", "/metrics").body)
         assert is_ready(PORT) and json.loads(plain(PORT, "GET", "/status").body)["map_trusted"]
