@@ -58,6 +58,8 @@ libapi_a_SOURCES = \
 	src/api/kv/watch_lines.h \
 	src/api/kv/watch_time.c \
 	src/api/kv/watch_time.h \
+	src/api/kv/watch_users.c \
+	src/api/kv/watch_users.h \
 	src/api/limits.h \
 	src/api/monitoring/activity.c \
 	src/api/monitoring/activity_response.c \

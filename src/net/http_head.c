@@ -28,6 +28,7 @@ const char *const http_header_names[HEADERS] = {
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
     [HEADER_REQUESTED_WITH] = "X-Requested-With",
     [HEADER_FORWARD] = "Raftd-Forward",
+    [HEADER_USERS] = "Raftd-Users",
     [HEADER_TE] = "TE",
     [HEADER_GRPC_TIMEOUT] = "Grpc-Timeout",
     [HEADER_METADATA_TOKEN] = "Grpc-Metadata-Token",

@@ -30,6 +30,7 @@ enum http_header {
     HEADER_SEC_FETCH_SITE,
     HEADER_REQUESTED_WITH,
     HEADER_FORWARD,
+    HEADER_USERS,
     HEADER_TE,
     HEADER_GRPC_TIMEOUT,
     HEADER_METADATA_TOKEN, /* these three carry gRPC metadata, for etcd's gateway */

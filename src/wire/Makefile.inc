@@ -8,6 +8,8 @@ libwire_a_SOURCES = \
 	src/wire/auth/auth_change.h \
 	src/wire/auth/auth_lists.c \
 	src/wire/auth/auth_lists.h \
+	src/wire/auth/auth_step.c \
+	src/wire/auth/auth_step.h \
 	src/wire/auth/auth_update.c \
 	src/wire/auth/auth_update.h \
 	src/wire/auth/file_users.c \

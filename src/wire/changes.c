@@ -152,6 +152,7 @@ struct changes *changes_new(raft_index first)
     *c = (struct changes){.refs = 1, .first = first, .last = first - 1};
     bytes_init(&c->list, BYTES_NO_LIMIT);
     bytes_init(&c->auth, CHANGES_AUTH_MAX);
+    bytes_init(&c->auth_steps, BYTES_NO_LIMIT);
     bytes_init(&c->search.index, BYTES_NO_LIMIT);
     return c;
 }
@@ -268,6 +269,7 @@ void changes_unref(struct changes *c)
     bytes_clear(&c->list);
     bytes_clear(&c->outputs);
     bytes_clear(&c->auth);
+    bytes_clear(&c->auth_steps);
     bytes_clear(&c->search.index);
     free(c);
 }

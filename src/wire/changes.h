@@ -92,6 +92,7 @@ struct changes {
      * If they exceed CHANGES_AUTH_MAX, auth.overflow is set, and the applier reloads all users
      * instead. */
     struct bytes auth;
+    struct bytes auth_steps; /* the same for each entry (auth_step.h), as far as they fit */
     struct changes_search search;
 };
 

@@ -147,6 +147,11 @@ constexpr unsigned CHANGES_OUTPUTS_FULL = 4 << 20;
 /* Maximum total size, in bytes, of the changed users and roles in a change list. Beyond this limit
  * the applier reloads all users and roles. */
 constexpr unsigned CHANGES_AUTH_MAX = 8 << 20;
+/* Maximum size of the records in a step of the users (auth_step.h), and of the recent steps that a
+ * member keeps; a new user takes about 200 bytes. An archiver that misses a step takes a base
+ * backup. */
+constexpr size_t AUTH_STEP_MAX_BYTES = 256 << 10;
+constexpr size_t AUTH_STEPS_KEPT_BYTES = 2 << 20;
 /* Number of unsuccessful scans of a change list after which the list is indexed by key. By then the
  * scans have cost about as much as building the index. */
 constexpr unsigned CHANGES_PASSES_UNINDEXED = 4;

@@ -51,6 +51,14 @@ bool auth_metadata_is_used(const struct auth_metadata *auth)
     return auth->is_on || auth->totals.bytes > 0;
 }
 
+void metadata_set_auth_of_backup(struct metadata *m, struct auth_metadata auth)
+{
+    const bool has_users = auth_metadata_is_used(&auth);
+
+    m->auth = has_users ? auth : (struct auth_metadata){};
+    m->format = has_users ? FORMAT_USERS : MIN(m->format, FORMAT_HISTORY);
+}
+
 bool metadata_has_history(const struct metadata *m)
 {
     return m->format >= FORMAT_HISTORY;

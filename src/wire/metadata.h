@@ -138,6 +138,9 @@ void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
 void metadata_continue_history(struct metadata *m, const struct metadata *earlier);
 /* Records that a restore has replaced all keys at `index`. The store may have any format. */
 void metadata_record_restore(struct metadata *m, raft_index index);
+/* Sets m->auth, and the oldest format that can hold it, so that earlier releases can read the
+ * backup. */
+void metadata_set_auth_of_backup(struct metadata *m, struct auth_metadata auth);
 /* Records that the entry `index` upgrades the store to the higher format `format`. The entry
  * becomes an empty revision. `key` must be set for FORMAT_USERS and later, and all zeros for
  * earlier formats. It becomes the cluster's hash key unless the store already has one. */

@@ -103,6 +103,7 @@ struct exchange {
     /* The index up to which the client of a watch already has all changes (watch.c). */
     uint64_t watch_since;
     bool watch_has_details; /* the value of the query parameter `details` (watch.c) */
+    bool watch_has_users;   /* the request has the header Raftd-Users (watch.c) */
     /* The revision in the query parameter `seen` of a transaction, or 0 if that parameter is
      * absent. The transaction fails if a key that begins with the parameter `prefix` has been
      * written after this revision. Keys with a TTL or a lease are ignored (txn.c). */

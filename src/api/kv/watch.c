@@ -150,6 +150,20 @@ static bool take_details(struct exchange *x)
     return false;
 }
 
+/* Sets x->watch_has_users. It is a header because release 0.9.0 refuses unknown parameters. */
+static bool take_users(struct exchange *x)
+{
+    const struct view header = x->head->fields.headers[HEADER_USERS];
+
+    x->watch_has_users = header.size > 0;
+    if (!x->watch_has_users)
+        return true;
+    if (x->watch_has_details && view_equal(header, view_of_text("included")))
+        return true;
+    response_send_invalid(x->request, "the header Raftd-Users takes the value included, and needs details");
+    return false;
+}
+
 void api_watch_get(struct exchange *x)
 {
     enum service_consistency consistency;
@@ -165,7 +179,7 @@ void api_watch_get(struct exchange *x)
         response_send_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
         return;
     }
-    if (!take_details(x))
+    if (!take_details(x) || !take_users(x))
         return;
     if (!take_since(x) || !exchange_prefix(x) || !access_may(x, PERMISSION_READ, x->key))
         return;

@@ -7,12 +7,14 @@
 
 #include "api/exchange/exchange.h"
 #include "api/kv/watch_time.h"
+#include "api/kv/watch_users.h"
 #include "api/limits.h"
 #include "api_common/feed.h"
 #include "api_common/json_text.h"
 #include "api_common/watches.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "wire/base64.h"
 #include "wire/changes.h"
 #include "wire/jsonl/jsonl.h"
 
@@ -25,6 +27,8 @@ struct details {
     struct auth_metadata auth;
     bool is_auth_new;
     uint64_t auth_check_ms; /* when the next check is due */
+    bool are_users_wanted;
+    struct watch_users users;
 };
 
 struct watcher {
@@ -77,13 +81,18 @@ static void postpone_progress(struct watcher *w)
 
 /* ---- details ---- */
 
+static bool is_admin(const struct watcher *w)
+{
+    return users_may(w->api->users, &w->user, PERMISSION_ADMIN, NO_KEY);
+}
+
 /* A change of users is no change of keys, so the feed does not report it. */
 static void check_auth(struct watcher *w)
 {
     struct details *d = &w->details;
 
     d->auth_check_ms = w->api->loop->now_ms + API_WATCH_DETAILS_MS;
-    if (!users_may(w->api->users, &w->user, PERMISSION_ADMIN, NO_KEY))
+    if (!is_admin(w))
         return;
 
     const struct auth_metadata auth = feed_reach(feed_of(w)).metadata.auth;
@@ -101,12 +110,41 @@ static void append_cluster(struct watcher *w, struct bytes *out)
     w->details.has_named_cluster = true;
 }
 
+/* A step is in the revision line of its entry, so a resumed watch neither misses nor repeats it. */
+static void append_step(struct watcher *w, const struct auth_step *step, struct bytes *out)
+{
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
+
+    auth_step_append(&encoded, step);
+    base64_encode(&text, bytes_view(&encoded));
+    watch_time_record_change(&w->details.time, step->time_ms);
+    json_text_begin(out);
+    json_text_number(out, "revision", step->index);
+    jsonl_append_origin(out, &(struct origin){.time_ms = step->time_ms});
+    json_text_number(out, "auth_state", auth_state_of(&step->auth));
+    json_text_string(out, "auth_change", bytes_view(&text));
+    json_text_end_line(out);
+}
+
+/* Call it before any line of the entry `until`. */
+static void append_steps(struct watcher *w, raft_index until, struct bytes *out)
+{
+    struct auth_step step;
+
+    while (w->details.are_users_wanted && watch_users_take(&w->details.users, until, &step)) {
+        if (is_admin(w))
+            append_step(w, &step, out);
+    }
+}
+
 static void append_detailed_revision(struct watcher *w, struct bytes *out)
 {
     struct details *d = &w->details;
 
     if (w->api->loop->now_ms >= d->auth_check_ms)
         check_auth(w);
+    append_steps(w, w->watch.index, out);
     json_text_begin(out);
     json_text_number(out, "revision", w->watch.index);
     if (!d->has_named_cluster)
@@ -117,6 +155,8 @@ static void append_detailed_revision(struct watcher *w, struct bytes *out)
         json_text_flag(out, "auth_enabled", d->auth.is_on);
     }
     d->is_auth_new = false;
+    if (d->are_users_wanted && is_admin(w))
+        json_text_number(out, "auth_state", d->users.state);
     json_text_end_line(out);
 }
 
@@ -138,11 +178,12 @@ static void append_value(struct watcher *w, const struct key_change *change, str
 
 static void append_head(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
+    append_steps(w, change->record.revision, out);
     jsonl_append_head(out, &change->record);
     if (!w->details.are_wanted)
         return;
     jsonl_append_details(out, change);
-    watch_time_record_change(&w->details.time, change);
+    watch_time_record_change(&w->details.time, change->origin.time_ms);
 }
 
 static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
@@ -189,6 +230,8 @@ static void append_gone(struct watcher *w, struct bytes *out)
 
 static void note_idle(struct watcher *w, struct bytes *out)
 {
+    append_steps(w, w->watch.index, out); /* their times precede the confirmed one */
+
     const bool has_new_time = w->details.are_wanted && watch_time_record_idle(&w->details.time);
 
     if (has_new_time || progress_is_due(w))
@@ -310,6 +353,8 @@ static void *begin(struct http_request *request, struct stream *stream)
     x->watch_meter = NULL;
     snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
     w->details.are_wanted = x->watch_has_details;
+    w->details.are_users_wanted = x->watch_has_users;
+    watch_users_init(&w->details.users, w->api->node, w->watch.index);
     postpone_progress(w);
     watches_add(&w->api->watches, &w->watch);
     if (w->details.are_wanted)
@@ -343,6 +388,7 @@ static void end(void *watcher)
 
     if (w->details.are_wanted)
         watch_time_clear(&w->details.time);
+    watch_users_clear(&w->details.users);
     watches_remove(&w->api->watches, &w->watch);
     throttle_close_watch(w->meter);
     free(w);

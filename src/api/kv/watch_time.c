@@ -47,9 +47,9 @@ void watch_time_tick(struct watch_time *t)
         begin_barrier(t);
 }
 
-void watch_time_record_change(struct watch_time *t, const struct key_change *change)
+void watch_time_record_change(struct watch_time *t, uint64_t time_ms)
 {
-    t->time_ms = change->origin.time_ms;
+    t->time_ms = time_ms;
     t->noted_ms = 0;
 }
 

@@ -35,8 +35,8 @@ struct watch_time {
 void watch_time_init(struct watch_time *t, struct api_context *api, struct watch *watch);
 /* Call it on each tick of the event loop. */
 void watch_time_tick(struct watch_time *t);
-/* Call it for each change that the watch sends. */
-void watch_time_record_change(struct watch_time *t, const struct key_change *change);
+/* Call it for each change that the watch sends, of a key or of the users. */
+void watch_time_record_change(struct watch_time *t, uint64_t time_ms);
 /* Call it when the watch has sent all changes up to its index. Returns whether a barrier has
  * confirmed t->time_ms since the last call. */
 bool watch_time_record_idle(struct watch_time *t);

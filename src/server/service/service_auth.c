@@ -27,6 +27,11 @@ void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *record
     auth_mirror_list(n->shared.auth, kind, records);
 }
 
+uint64_t service_auth_steps(struct node *n, raft_index after, struct bytes *steps)
+{
+    return auth_mirror_steps(n->shared.auth, after, steps);
+}
+
 void service_auth_follow(struct node *n, auth_follower *follow, void *context)
 {
     auth_mirror_follow(n->shared.auth, follow, context);

@@ -29,6 +29,9 @@ bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, str
                       struct auth_record *out);
 /* Appends copies of all records of a kind, sorted by name. Read them with auth_update_take. */
 void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *records);
+/* Appends the steps (auth_step.h) after the index `after`, as far as this member has applied them
+ * since its start and still has them. If there is none, the result is the present state. */
+uint64_t service_auth_steps(struct node *n, raft_index after, struct bytes *steps);
 
 /* Registers the callback `follow`, and calls it immediately with all users, roles, rate limits and
  * the authentication setting. The applier later calls it with each update, one at a time, before

@@ -7,14 +7,17 @@
 #include "base/err.h"
 #include "base/search_tree.h"
 #include "store/kv/kv_store.h"
+#include "wire/auth/auth_step.h"
 
 struct auth_mirror {
-    pthread_mutex_t lock; /* guards all below; the applier alone reads `source` */
+    pthread_mutex_t lock; /* guards all below; the applier reads `source` without it */
     struct auth_status status;
     /* For each kind a tree of tsearch(3). Its items are made by record_copy. */
     void *trees[AUTH_HOLDER];
     auth_follower *follow;
     void *context;
+    struct bytes steps;   /* the recent ones, oldest first (auth_step.h) */
+    raft_index last_step; /* the index of the newest of them */
     /* The metadata from which `status` was made. */
     struct {
         struct auth_metadata auth;
@@ -27,6 +30,7 @@ struct auth_mirror *auth_mirror_new(void)
     struct auth_mirror *m = xcalloc(1, sizeof *m);
 
     pthread_mutex_init(&m->lock, NULL);
+    bytes_init(&m->steps, BYTES_NO_LIMIT);
     m->status.revision = AUTH_FIRST_REVISION;
     return m;
 }
@@ -44,6 +48,7 @@ void auth_mirror_free(struct auth_mirror *m)
     if (m == NULL)
         return;
     forget_all(m);
+    bytes_clear(&m->steps);
     pthread_mutex_destroy(&m->lock);
     free(m);
 }
@@ -120,6 +125,31 @@ enum err auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
     return err;
 }
 
+/* The older half of the steps goes at once, so that the rest is seldom moved. */
+static void forget_old_steps(struct auth_mirror *m)
+{
+    struct view rest = bytes_view(&m->steps);
+    struct auth_step step;
+
+    while (rest.size > AUTH_STEPS_KEPT_BYTES / 2)
+        CHECK(auth_step_take(&rest, &step));
+    bytes_consume(&m->steps, m->steps.size - rest.size);
+}
+
+static void keep_steps(struct auth_mirror *m, struct view steps)
+{
+    struct auth_step step;
+
+    pthread_mutex_lock(&m->lock);
+    while (auth_step_take(&steps, &step)) {
+        auth_step_append(&m->steps, &step);
+        m->last_step = step.index;
+    }
+    if (m->steps.size > AUTH_STEPS_KEPT_BYTES)
+        forget_old_steps(m);
+    pthread_mutex_unlock(&m->lock);
+}
+
 static bool is_outdated(const struct auth_mirror *m, const struct metadata *metadata)
 {
     if (metadata->format != m->source.format) /* a format upgrade may bring the key for logins */
@@ -132,11 +162,14 @@ enum err auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct ch
     const struct metadata metadata = kv_store_metadata(kv);
     enum err err = 0;
 
+    if (changes->auth_steps.size > 0) /* before the state that they lead to */
+        keep_steps(m, bytes_view(&changes->auth_steps));
     if (changes->auth.overflow)
         err = auth_mirror_load(m, kv);
     else if (is_outdated(m, &metadata))
         take_update(m, &metadata, (struct auth_update){.records = bytes_view(&changes->auth)});
     bytes_clear(&changes->auth);
+    bytes_clear(&changes->auth_steps);
     return err;
 }
 
@@ -183,6 +216,21 @@ void auth_mirror_list(struct auth_mirror *m, enum auth_kind kind, struct bytes *
     twalk_r(*tree_of(m, kind), list_node, records);
     pthread_mutex_unlock(&m->lock);
     CHECK(!records->overflow);
+}
+
+uint64_t auth_mirror_steps(struct auth_mirror *m, raft_index after, struct bytes *steps)
+{
+    struct auth_step step;
+
+    pthread_mutex_lock(&m->lock);
+    for (struct view rest = bytes_view(&m->steps); m->last_step > after && auth_step_take(&rest, &step);) {
+        if (step.index > after)
+            auth_step_append(steps, &step);
+    }
+
+    const uint64_t state = auth_state_of(&m->source.auth);
+    pthread_mutex_unlock(&m->lock);
+    return state;
 }
 
 void auth_mirror_follow(struct auth_mirror *m, auth_follower *follow, void *context)

@@ -28,8 +28,8 @@ void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
 /* Replaces the mirror's content with the store's. */
 enum err auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
 /* Updates the mirror from changes->auth, the user records that a batch of entries has written, and
- * empties changes->auth. Call it just after the store has applied the batch. Do not call it again
- * if the batch is reapplied after a rollback. */
+ * from changes->auth_steps, and empties both. Call it just after the store has applied the batch.
+ * Do not call it again if the batch is reapplied after a rollback. */
 enum err auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
 
 /* ---- reading; server/service/service_auth.h describes the corresponding functions ---- */
@@ -38,6 +38,7 @@ struct auth_status auth_mirror_status(struct auth_mirror *m);
 bool auth_mirror_get(struct auth_mirror *m, enum auth_kind kind, struct view name, struct bytes *buffer,
                      struct auth_record *out);
 void auth_mirror_list(struct auth_mirror *m, enum auth_kind kind, struct bytes *records);
+uint64_t auth_mirror_steps(struct auth_mirror *m, raft_index after, struct bytes *steps);
 void auth_mirror_follow(struct auth_mirror *m, auth_follower *follow, void *context);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/mutants.h"
 #include "wire/auth/auth_change.h"
 #include "wire/auth/auth_lists.h"
+#include "wire/auth/auth_step.h"
 #include "wire/auth/auth_update.h"
 
 #define ERR_REFUSED ERR_INVALID /* the result has the outcome; no table returns this */
@@ -30,6 +31,7 @@ struct changing {
     struct held subject;             /* the user or role that the change is about */
     struct bytes roles, permissions; /* its new lists */
     struct bytes value;              /* of the record that is written */
+    struct bytes written;            /* the records for the step */
     bool has_changed;                /* so the auth revision rises */
 };
 
@@ -90,6 +92,8 @@ static enum err write_record(struct changing *c, const struct auth_key *key, str
         auth_count_record(&c->metadata->totals, &next);
     c->has_changed = true;
     auth_update_add(&c->applying->changes->auth, &next);
+    if (c->written.size <= AUTH_STEP_MAX_BYTES)
+        auth_step_append_record(&c->written, &next);
     return table->write(table->context, &next);
 }
 
@@ -597,13 +601,31 @@ static enum err apply(struct changing *c)
     return ERR_CORRUPT; /* auth_change_decode lets no other kind pass */
 }
 
+static void record_step(const struct changing *c, const struct auth_metadata *before)
+{
+    struct bytes *steps = &c->applying->changes->auth_steps;
+    const struct auth_step step = {.index = c->applying->index,
+                                   .time_ms = c->applying->origin.time_ms,
+                                   .previous_state = auth_state_of(before),
+                                   .auth = *c->metadata,
+                                   .records = bytes_view(&c->written)};
+
+    if (step.previous_state == auth_state_of(&step.auth))
+        return;
+    if (step.records.size > AUTH_STEP_MAX_BYTES || steps->size > AUTH_STEPS_KEPT_BYTES)
+        return;
+    auth_step_append(steps, &step);
+}
+
 enum err kv_auth_apply(struct kv_applying *a, struct view encoded)
 {
     struct changing c = {.applying = a,
                          .metadata = &a->metadata->auth,
                          .roles.limit = BYTES_NO_LIMIT,
                          .permissions.limit = BYTES_NO_LIMIT,
-                         .value.limit = BYTES_NO_LIMIT};
+                         .value.limit = BYTES_NO_LIMIT,
+                         .written.limit = BYTES_NO_LIMIT};
+    const struct auth_metadata before = *c.metadata;
     enum err err = auth_change_decode(encoded, &c.change) == 0 ? apply(&c) : ERR_CORRUPT;
 
     if (a->result->auth != AUTH_DONE) {
@@ -612,6 +634,9 @@ enum err kv_auth_apply(struct kv_applying *a, struct view encoded)
     }
     if (c.has_changed)
         c.metadata->revision = next_revision(&c);
+    if (err == 0)
+        record_step(&c, &before);
+    bytes_clear(&c.written);
     bytes_clear(&c.subject.copy);
     bytes_clear(&c.roles);
     bytes_clear(&c.permissions);

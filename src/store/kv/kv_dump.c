@@ -110,17 +110,12 @@ static enum err write_records(struct dumping *d, struct kv_read_txn *t)
 /* A snapshot has the history and the records of a restore in progress, and a backup has not. */
 enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_KEYS, DUMP_OF_KEYS_AND_USERS };
 
-/* The key for hashes stays among the members. A backup has the oldest format that can hold its
- * content, so that earlier releases can read it. */
+/* The key for hashes stays among the members. */
 static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind)
 {
     metadata_record_restore(&m, m.store_revision);
     m.hash_key = (struct hash_key){0, 0};
-    m.format = MIN(m.format, FORMAT_USERS);
-    if (kind == DUMP_OF_KEYS || !auth_metadata_is_used(&m.auth)) {
-        m.format = MIN(m.format, FORMAT_HISTORY);
-        m.auth = (struct auth_metadata){};
-    }
+    metadata_set_auth_of_backup(&m, kind == DUMP_OF_KEYS ? (struct auth_metadata){} : m.auth);
     return m;
 }
 
