@@ -272,6 +272,8 @@ raftctl_SOURCES = \
 	src/ctl/rebuild/moment.h \
 	src/ctl/rebuild/moment_time.c \
 	src/ctl/rebuild/moment_time.h \
+	src/ctl/rebuild/moment_users.c \
+	src/ctl/rebuild/moment_users.h \
 	src/ctl/rebuild/moment_window.c \
 	src/ctl/rebuild/proof.c \
 	src/ctl/rebuild/proof.h \

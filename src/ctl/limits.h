@@ -333,7 +333,7 @@ constexpr size_t ARCHIVE_UPLOADED_BYTES_MAX = 1 << 20;
 /* Maximum bytes of the watch that are read at a time. */
 constexpr size_t ARCHIVE_PIECE_BYTES = 16384;
 /* Maximum size of a watch's line that is not a change. A longer one ends the watch. */
-constexpr size_t ARCHIVE_OTHER_LINE_BYTES = 4096;
+constexpr size_t ARCHIVE_OTHER_LINE_BYTES = 2 * AUTH_STEP_MAX_BYTES;
 /* Bytes of changes in memory at which they are written to the file, even within a revision. */
 constexpr size_t ARCHIVE_PENDING_BYTES = 1 << 20;
 /* A base backup fails rather than leave less space for changes than this many bytes, or than the

@@ -264,10 +264,11 @@ static const struct subcommand subcommands[] = {
      .min_operands = 1,
      .max_operands = 1,
      .options = {OPTION_STALE, OPTION_LINES, OPTION_BEFORE, OPTION_REVISION, OPTION_ARCHIVE, OPTION_CLUSTER,
-                 OPTION_DRY_RUN, OPTION_FORCE},
+                 OPTION_KEYS_ONLY, OPTION_DRY_RUN, OPTION_FORCE},
      .traits = BEFORE_IS_WHEN,
      .usage = "{FILE | -} [-stale | -before WHEN | -revision N]\n"
-              "                       [-lines | -archive DIR [-cluster ID] [-dry-run]] [-force]",
+              "                       [-lines | -archive DIR [-cluster ID] [-keys-only]\n"
+              "                       [-dry-run]] [-force]",
      .summary = "Saves a new or scheduled backup, or one from an archive.",
      .example = "raftctl backup monday.dump"},
     {.name = "backup",

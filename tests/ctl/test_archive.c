@@ -501,6 +501,24 @@ START_TEST(an_idle_file_does_not_grow)
     ck_assert_uint_eq(resume_with(text, load_file(text, sizeof text)), 100);
 }
 
+START_TEST(a_long_step_is_whole_or_sent_again)
+{
+    static char step[2 * CHECKPOINT_STEP_MAX + 1], text[4 * CHECKPOINT_MAX];
+
+    memset(step, 'A', sizeof step);
+    writer.auth_state = INT64_MAX;
+    change_writer_add_step(&writer, (struct archive_point){12, 12000}, view_of(step, sizeof step));
+
+    const size_t size = load_file(text, sizeof text);
+    ck_assert_uint_eq(resume_with(text, size - 1), 11);
+    ck_assert_uint_eq(writer.flushed.auth_state, 0);
+    ck_assert_uint_eq(resume_with(text, size), 12);
+    ck_assert_uint_eq(writer.flushed.auth_state, INT64_MAX);
+    ck_assert_uint_gt(flush_at(13), size); /* an idle checkpoint does not replace it */
+    ck_assert(change_writer_rotate(&writer));
+    ck_assert(!change_writer_rotate(&writer));
+}
+
 START_TEST(a_large_revision_is_whole_or_absent)
 {
     const unsigned large = 3 * ARCHIVE_PENDING_BYTES / 32;
@@ -543,6 +561,7 @@ int main(void)
     tcase_add_test(all, the_format_is_frozen);
     tcase_add_test(all, a_file_counts_as_far_as_its_last_intact_checkpoint);
     tcase_add_test(all, an_idle_file_does_not_grow);
+    tcase_add_test(all, a_long_step_is_whole_or_sent_again);
     tcase_add_test(all, a_large_revision_is_whole_or_absent);
     return run_cases("archive", all);
 }

@@ -122,13 +122,20 @@ class Archivist(User):
             self.join()
         self.end_archiver()
 
+    def rebuild(self, *words):
+        """The archive loses changes of users and ended leases if members restart while the archiver is down."""
+        result = self.backup("-force=incomplete", *words)
+        if "has not recorded the users" in result.stderr:
+            return self.backup("-force=incomplete", "-keys-only", *words)
+        return result
+
     def check(self, claims, rate):
         """claims: how far the archive was when (moments.py). rate: that of the fastest clock."""
         ends = {lease: granted + ttl / rate for lease, (granted, ttl) in self.lease_ends.items()}
         self.end_archiver(signal.SIGTERM)
         compared, rebuilt = 0, self.directory + ".rebuilt"
         for revision, path in sorted(self.backups.items()):
-            result = self.backup("-revision", str(revision), rebuilt)
+            result = self.rebuild("-revision", str(revision), rebuilt)
             if result.returncode == 1 and not self.covers(revision) and "the nearest" in result.stderr:
                 continue
             if result.returncode != 0:

@@ -116,7 +116,7 @@ class Examiner(User):
     def rebuild(self, at, periods, healed=False):
         """A time that is still to come would stand for the present."""
         at, path = min(at, now_ms() - 2), self.archivist.directory + ".moment"
-        done = self.archivist.backup("-before", text_of(at + 1), path)
+        done = self.archivist.rebuild("-before", text_of(at), path)
         if done.returncode == 1:
             listed = any(p["first_ms"] <= at <= p["last_ms"] for p in periods)
             self.history.append(Refused(at, listed, healed, done.stderr))

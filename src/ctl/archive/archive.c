@@ -203,7 +203,7 @@ static void remove_expired(struct archiver *a, uint64_t newest_ms)
     free(has_expired);
 }
 
-/* The base backup that was lost may have been the only one with the present users. */
+/* The base backup that was lost may have been the only one after a gap in the users. */
 static void note_lost_file(struct archiver *a)
 {
     a->bases.saved_users_state = 0;

@@ -46,6 +46,7 @@ struct change_stream {
     int pipe;    /* from the child; -1: none */
     struct watch_report *report;
     struct bytes line;                      /* the beginning of a line */
+    struct bytes texts;                     /* the strings of a parsed line */
     bool is_in_change;                      /* the writer has the beginning of a long change */
     bool has_begun;                         /* the watch's first line has been accepted */
     bool must_restart;                      /* the watch is of no further use */
@@ -56,17 +57,14 @@ struct change_stream {
     uint64_t watch_ms, flush_ms, rotate_ms; /* when each is due, by clock_now_ms */
     struct why problem, write_problem;      /* the last messages about the watch and the disk */
 
-    /* The cluster's revision, time and archiver_users_state, from the current watch. 0: not yet
-     * known. */
-    uint64_t revision, time_ms, users_state;
+    /* The cluster's revision and time, from the current watch. 0: not yet known. */
+    uint64_t revision, time_ms;
+    /* States of the users (auth_state_of), or 0: the last one from any watch, and the last one to
+     * which no recorded step leads. The first after the archiver's start counts as such. */
+    struct {
+        uint64_t last, after_gap;
+    } users;
 };
-
-/* Returns a number that rises with each change of users. Enabling authentication is the only
- * change that keeps the auth revision. */
-static inline uint64_t archiver_users_state(uint64_t auth_revision, bool is_enabled)
-{
-    return 2 * auth_revision + (is_enabled ? 1 : 0);
-}
 
 void change_stream_init(struct change_stream *s, struct client *client, struct catalogue *catalogue, uint64_t every_ms);
 /* Reads from s->pipe, which must be readable. */
@@ -93,7 +91,7 @@ struct bases {
     bool is_further_base; /* the running download's period already has a base backup */
     struct backoff pause; /* limits the rate of such downloads */
     uint64_t refresh_ms;  /* the earliest refresh of an unchanged store, by clock_now_ms */
-    /* Lower bounds of archiver_users_state in the newest base backup and the running download. */
+    /* The last users.after_gap of the stream that a base backup, or the running download, covers. */
     uint64_t saved_users_state, pending_users_state;
 };
 

@@ -16,6 +16,7 @@
 #include "ctl/process/job.h"
 #include "store/disk/dump_file.h"
 #include "store/disk/file.h"
+#include "wire/auth/auth_step.h"
 #include "wire/reader.h"
 
 static struct path path_of_draft(const struct bases *b)
@@ -132,7 +133,7 @@ static void run_child(const struct bases *b, const struct change_stream *s)
 
 /* ---- when a base backup is due ---- */
 
-/* Returns 0 if the base backup cannot be read. A backup without users shows no auth revision. */
+/* Returns 0 if the base backup cannot be read. */
 static uint64_t read_users_state(const struct bases *b, const struct archive_name *base)
 {
     struct dump_file *file = dump_file_new(archive_name_path(b->catalogue->directory, base).text);
@@ -140,10 +141,9 @@ static uint64_t read_users_state(const struct bases *b, const struct archive_nam
 
     if (dump_file_open(file, NULL) == 0) {
         struct reader *in = dump_file_reader(file);
-        const struct auth_metadata *auth = &in->header.metadata.auth;
 
         if (dump_read_header(in))
-            state = archiver_users_state(MAX(auth->revision, AUTH_FIRST_REVISION), auth->is_on);
+            state = auth_state_of(&in->header.metadata.auth);
         reader_free(in);
     }
     dump_file_free(file);
@@ -152,10 +152,12 @@ static uint64_t read_users_state(const struct bases *b, const struct archive_nam
 
 static bool is_due_for_users(struct bases *b, const struct change_stream *s, const struct archive_name *base)
 {
-    if (s->users_state <= b->saved_users_state)
+    if (s->users.after_gap == b->saved_users_state)
         return false;
-    b->saved_users_state = MAX(b->saved_users_state, read_users_state(b, base));
-    return s->users_state > b->saved_users_state;
+    if (s->users.after_gap != read_users_state(b, base))
+        return true;
+    b->saved_users_state = s->users.after_gap;
+    return false;
 }
 
 static bool has_changes_after(const struct change_stream *s, const struct archive_name *base)
@@ -229,7 +231,7 @@ static void note_failure(struct bases *b)
     backoff_extend(&b->retry, ARCHIVE_BASE_RETRY_MAX_MS);
 }
 
-/* While the users or the cluster's clock keep changing, the pause doubles, or the base backups
+/* While steps keep being lost, or the clock keeps jumping, the pause doubles, or the base backups
  * would fill the disk. */
 static void extend_pause(struct bases *b)
 {
@@ -269,7 +271,7 @@ void bases_tend(struct bases *b, const struct change_stream *s, const struct per
         return;
     if (!is_due(b, s, newest))
         return;
-    b->pending_users_state = s->users_state;
+    b->pending_users_state = s->users.after_gap;
     b->is_further_base = change_stream_continues(s, newest);
 
     const pid_t child = job_fork();

@@ -20,6 +20,8 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 #include "ctl/process/job.h"
+#include "wire/auth/auth_step.h"
+#include "wire/auth/auth_update.h"
 #include "wire/jsonl/json_line.h"
 
 enum watch_end {
@@ -65,7 +67,8 @@ static enum watch_end end_of(const struct client *client, enum outcome outcome)
 
 static enum watch_end watch_since(struct client *client, uint64_t revision, int pipe)
 {
-    struct request r = {.http = {.take = copy_to_pipe, .context = &pipe, .limit_ms = ARCHIVE_SILENCE_MAX_MS}};
+    struct request r = {
+        .http = {.asks_for_users = true, .take = copy_to_pipe, .context = &pipe, .limit_ms = ARCHIVE_SILENCE_MAX_MS}};
 
     http_set_path(&r.http, "/db/?watch&details&since=%" PRIu64, revision);
     const enum outcome outcome = client_request(client, &r);
@@ -150,7 +153,7 @@ static void resume_from_directory(struct change_stream *s)
     const struct archive_name name = find_open_name(w->catalogue);
     change_writer_open(w, &name);
     /* An archiver that is restarted often must still close its files. */
-    s->rotate_ms = w->flushed.changes > 0 ? 0 : clock_now_ms() + s->every_ms;
+    s->rotate_ms = checkpoint_is_idle(&w->flushed) ? clock_now_ms() + s->every_ms : 0;
 }
 
 static void begin_series(struct change_stream *s, uint64_t cluster, uint64_t revision)
@@ -205,8 +208,9 @@ static void note_server_behind(struct change_stream *s)
 
 /* ---- lines ---- */
 
-enum { REVISION, CLUSTER, TIME, AUTH_REVISION, AUTH_ENABLED, FIELDS };
-static const char *const field_names[FIELDS] = {"revision", "cluster", "time", "auth_revision", "auth_enabled"};
+enum { REVISION, CLUSTER, TIME, AUTH_REVISION, AUTH_ENABLED, AUTH_STATE, AUTH_CHANGE, FIELDS };
+static const char *const field_names[FIELDS] = {"revision",     "cluster",    "time",       "auth_revision",
+                                                "auth_enabled", "auth_state", "auth_change"};
 
 static void take_first_line(struct change_stream *s, uint64_t cluster, uint64_t revision)
 {
@@ -227,35 +231,66 @@ static void take_first_line(struct change_stream *s, uint64_t cluster, uint64_t 
     s->refusals = 0;
 }
 
+static void expect_users(struct change_stream *s, uint64_t state)
+{
+    if (state != s->users.last)
+        s->users.after_gap = state;
+    s->users.last = state;
+}
+
+/* Members of 0.9.0 send no steps, so each change that they announce is a gap. */
+static void take_users(struct change_stream *s, const struct json_line_field *fields)
+{
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
+    struct auth_step step;
+    uint64_t revision = 0;
+
+    s->writer.auth_state = 0;
+    if (!json_line_number(&fields[AUTH_STATE], &s->writer.auth_state)) {
+        if (json_line_number(&fields[AUTH_REVISION], &revision))
+            expect_users(s, auth_version(revision, view_equal(fields[AUTH_ENABLED].text, view_of_text("true"))));
+        return;
+    }
+    if (!auth_step_parse(fields[AUTH_CHANGE].text, &buffer, &step)) {
+        expect_users(s, s->writer.auth_state);
+        return;
+    }
+    expect_users(s, step.previous_state);
+    s->users.last = s->writer.auth_state;
+}
+
 static void take_revision(struct change_stream *s, const struct json_line_field *fields, uint64_t revision)
 {
     const bool has_new_changes = s->writer.changes > s->writer.flushed.changes;
+    const uint64_t lowest = s->writer.flushed.point.revision + (fields[AUTH_CHANGE].kind == LINE_STRING ? 1 : 0);
 
-    if (revision < s->writer.flushed.point.revision) {
+    if (revision < lowest) {
         s->must_restart = true;
         return;
     }
     s->revision = revision;
     if (fields[TIME].kind == LINE_STRING)
         (void)timestamp_parse(fields[TIME].text, &s->time_ms, NULL);
-    if (s->time_ms != 0 || has_new_changes)
-        change_writer_mark(&s->writer, (struct archive_point){revision, s->time_ms});
+
+    const struct archive_point point = {revision, s->time_ms};
+    if (fields[AUTH_CHANGE].kind == LINE_STRING)
+        change_writer_add_step(&s->writer, point, fields[AUTH_CHANGE].text);
+    else if (s->time_ms != 0 || has_new_changes)
+        change_writer_mark(&s->writer, point);
 }
 
 /* Other lines, such as "gone", need no action: the next attempt learns the cause. */
 static void take_other_line(struct change_stream *s, struct view line)
 {
     struct json_line_field fields[FIELDS] = {{.kind = LINE_ABSENT}};
-    uint8_t texts[ARCHIVE_OTHER_LINE_BYTES];
-    struct json_line json = {.names = field_names, .fields = fields, .count = FIELDS, .known = FIELDS, .texts = texts};
+    struct json_line json = {.names = field_names, .fields = fields, .count = FIELDS, .known = FIELDS};
     uint64_t revision = 0;
     uint64_t number = 0;
 
-    CHECK(line.size <= sizeof texts);
+    json.texts = bytes_reserve(&s->texts, line.size);
     if (!json_line_parse(&json, text_trim(line, "\n")) || !json_line_number(&fields[REVISION], &revision))
         return;
-    if (json_line_number(&fields[AUTH_REVISION], &number))
-        s->users_state = archiver_users_state(number, view_equal(fields[AUTH_ENABLED].text, view_of_text("true")));
+    take_users(s, fields);
     if (s->has_begun)
         take_revision(s, fields, revision);
     else if (json_line_number(&fields[CLUSTER], &number))
@@ -342,7 +377,6 @@ static void end_watch(struct change_stream *s)
     s->must_restart = false;
     s->revision = 0;
     s->time_ms = 0;
-    s->users_state = 0;
     if (change_writer_is_open(&s->writer))
         change_writer_discard_partial(&s->writer);
     if (s->report->end != WATCH_INTERRUPTED)
@@ -363,10 +397,6 @@ static void report_failure(struct change_stream *s)
 /* Later refusals are retried, because the credentials may be in the middle of a rotation. */
 static void note_refusal(struct change_stream *s)
 {
-    struct http_response *response = &s->report->response;
-
-    if (response->status == HTTP_BAD_REQUEST)
-        why_printf(&response->why, "an archive requires raftd 0.8.0 or later on the members");
     if (s->has_watched) {
         report_failure(s);
         return;
@@ -374,7 +404,7 @@ static void note_refusal(struct change_stream *s)
     s->refusals++;
     if (s->refusals < s->client->options.server_count)
         return;
-    s->client->response = *response;
+    s->client->response = s->report->response;
     client_exit(s->client, OUTCOME_REFUSED);
 }
 
@@ -428,7 +458,7 @@ void change_stream_receive(struct change_stream *s)
  * ended. */
 static bool is_idle_file_due(const struct change_stream *s, uint64_t now_ms)
 {
-    const bool is_idle = s->has_begun && s->writer.flushed.changes == 0 && !s->writer.has_mark;
+    const bool is_idle = s->has_begun && checkpoint_is_idle(&s->writer.flushed) && !s->writer.has_mark;
 
     if (!s->closes_idle_files || !is_idle)
         return false;
@@ -450,7 +480,7 @@ static void tend_file(struct change_stream *s)
             s->write_problem.text[0] = '\0';
         }
     }
-    if (w->flushed.changes > 0 && now_ms >= s->rotate_ms && change_writer_rotate(w))
+    if (!checkpoint_is_idle(&w->flushed) && now_ms >= s->rotate_ms && change_writer_rotate(w))
         s->rotate_ms = now_ms + s->every_ms;
     if (is_idle_file_due(s, now_ms) && change_writer_rotate_idle(w))
         s->idle_ms = now_ms;
@@ -502,8 +532,12 @@ void change_stream_init(struct change_stream *s, struct client *client, struct c
     void *shared = mmap(NULL, sizeof *s->report, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     CHECK_ALLOC(shared != MAP_FAILED);
-    *s = (struct change_stream){
-        .client = client, .every_ms = every_ms, .pipe = -1, .report = shared, .line.limit = BYTES_NO_LIMIT};
+    *s = (struct change_stream){.client = client,
+                                .every_ms = every_ms,
+                                .pipe = -1,
+                                .report = shared,
+                                .line.limit = BYTES_NO_LIMIT,
+                                .texts.limit = BYTES_NO_LIMIT};
     change_writer_init(&s->writer, catalogue);
 }
 
@@ -516,5 +550,6 @@ void change_stream_stop(struct change_stream *s)
         warnx("%s", s->writer.why.text);
     change_writer_clear(&s->writer);
     bytes_clear(&s->line);
+    bytes_clear(&s->texts);
     munmap(s->report, sizeof *s->report);
 }

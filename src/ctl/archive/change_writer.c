@@ -155,18 +155,44 @@ static bool is_set_back(const struct change_writer *w, uint64_t time_ms)
     return time_ms != 0 && time_ms + METADATA_DISORDER_MS < MAX(last_ms, w->closed_ms);
 }
 
-void change_writer_mark(struct change_writer *w, struct archive_point point)
+/* `c` has its point, and the fields of the users. */
+static void set_mark(struct change_writer *w, struct checkpoint c)
 {
-    const bool needs_own_file = is_set_back(w, point.time_ms);
+    const bool needs_own_file = is_set_back(w, c.point.time_ms);
 
     if (needs_own_file)
         (void)change_writer_rotate(w);
-    w->mark = (struct checkpoint){.point = point, .changes = w->changes, .end = w->pending.size};
-    if (w->wall_ms != 0 && point.time_ms > w->wall_ms + REBUILD_CLOCK_SKEW_MS)
+    w->mark = c;
+    w->mark.changes = w->changes;
+    w->mark.end = w->pending.size;
+    if (w->wall_ms != 0 && c.point.time_ms > w->wall_ms + REBUILD_CLOCK_SKEW_MS)
         w->mark.recorded_ms = w->wall_ms;
     w->has_mark = true;
     if (needs_own_file)
         (void)change_writer_rotate(w);
+}
+
+void change_writer_mark(struct change_writer *w, struct archive_point point)
+{
+    set_mark(w, (struct checkpoint){.point = point, .auth_state = w->auth_state});
+}
+
+/* The revision follows the last part, so after a crash the watch sends the whole step again. */
+void change_writer_add_step(struct change_writer *w, struct archive_point point, struct view step)
+{
+    struct checkpoint part = {.point = {point.revision - 1, point.time_ms}};
+
+    while (step.size > 0 && w->err == 0) {
+        part.step.text = view_of(step.data, MIN(step.size, CHECKPOINT_STEP_MAX));
+        step = view_of(step.data + part.step.text.size, step.size - part.step.text.size);
+        if (step.size == 0) {
+            part.point = point;
+            part.auth_state = w->auth_state;
+        }
+        set_mark(w, part);
+        change_writer_flush(w);
+        part.step.is_continued = true;
+    }
 }
 
 /* Returns the checkpoint for w->mark, which it writes after `previous` and the spilled bytes. */
@@ -175,19 +201,20 @@ static struct checkpoint write_checkpoint(struct change_writer *w, struct checkp
     bytes_auto_t line = {.limit = BYTES_NO_LIMIT};
     struct checkpoint next = w->mark;
 
+    next.follows_step = previous.follows_step || next.step.text.size > 0;
     next.sum = change_file_append_checkpoint(&line, w->sum, &next);
     next.end = previous.end + w->spilled + line.size;
     write_at(w, previous.end + w->spilled, bytes_view(&line));
     return next;
 }
 
-/* The new line replaces the previous one, unless it is shorter. It is not flushed, because its loss
- * loses no change. */
+/* The new line replaces the previous one, unless it is shorter, or says something else about the
+ * users. It is not flushed, because its loss loses no change. */
 static void write_idle_checkpoint(struct change_writer *w)
 {
     const bool is_shorter = w->flushed.recorded_ms != 0 && w->mark.recorded_ms == 0;
 
-    if (w->before_idle.end == 0 || is_shorter)
+    if (w->before_idle.end == 0 || is_shorter || w->flushed.auth_state != w->mark.auth_state)
         w->before_idle = w->flushed;
     checksum_stream_reset(w->sum, w->before_idle.sum);
 
@@ -216,7 +243,7 @@ void change_writer_flush(struct change_writer *w)
         return;
     CHECK(w->mark.point.revision >= w->flushed.point.revision);
     w->has_mark = false;
-    if (w->mark.changes == w->flushed.changes)
+    if (w->mark.changes == w->flushed.changes && w->mark.step.text.size == 0)
         write_idle_checkpoint(w);
     else
         write_changes(w);
@@ -282,7 +309,7 @@ static void begin_next_file(struct change_writer *w)
 bool change_writer_rotate(struct change_writer *w)
 {
     change_writer_flush(w);
-    if (w->err != 0 || w->flushed.changes == 0 || w->spilled > 0)
+    if (w->err != 0 || checkpoint_is_idle(&w->flushed) || w->spilled > 0)
         return false;
     begin_next_file(w);
     return true;
@@ -291,7 +318,7 @@ bool change_writer_rotate(struct change_writer *w)
 bool change_writer_rotate_idle(struct change_writer *w)
 {
     change_writer_flush(w);
-    if (w->err != 0 || w->flushed.changes > 0 || w->spilled > 0)
+    if (w->err != 0 || !checkpoint_is_idle(&w->flushed) || w->spilled > 0)
         return false;
     if (w->flushed.point.time_ms == 0)
         return false;

@@ -17,6 +17,7 @@
 struct change_writer {
     struct catalogue *catalogue; /* has the directory, and gets each closed file */
     uint64_t wall_ms;            /* this machine's clock, which the caller sets; or 0 */
+    uint64_t auth_state;         /* for the next mark; the caller sets it too */
     enum err err;
     struct why why;
 
@@ -57,6 +58,8 @@ void change_writer_add(struct change_writer *w, struct view text);
  * the file is closed before and after this revision. The names of the files then show each such
  * step, and a reader can find a time without reading them all. */
 void change_writer_mark(struct change_writer *w, struct archive_point point);
+/* Marks `point`, whose entry has changed the users, and flushes. `step` is in base64. */
+void change_writer_add_step(struct change_writer *w, struct archive_point point, struct view step);
 /* Makes the whole revisions durable. */
 void change_writer_flush(struct change_writer *w);
 /* Flushes, and discards the lines of an incomplete revision. Call it when a watch has ended. */
@@ -64,10 +67,10 @@ void change_writer_discard_partial(struct change_writer *w);
 /* Enters the open file, and how far it is flushed, into the catalogue. */
 void change_writer_update_catalogue(const struct change_writer *w);
 
-/* Closes the file and opens the next one, unless the file has no changes, or ends within a large
- * revision. Returns whether it has tried to. */
+/* Closes the file and opens the next one, unless the file is idle (checkpoint_is_idle), or ends
+ * within a large revision. Returns whether it has tried to. */
 bool change_writer_rotate(struct change_writer *w);
-/* The same for a file without changes, which shows for how long nothing has changed. */
+/* The same for an idle file, which shows for how long nothing has changed. */
 bool change_writer_rotate_idle(struct change_writer *w);
 /* Closes the last file of a series, even if it only shows for how long nothing has changed. */
 void change_writer_end_series(struct change_writer *w);

@@ -12,9 +12,8 @@
 #include "wire/jsonl/json_line.h"
 #include "wire/limits.h"
 
-#define SUM_FORMAT     "%016" PRIx64 "\"}\n"
-#define SUM_SIZE       (16 + sizeof "\"}\n" - 1) /* the end of a checkpoint, from its digits on */
-#define CHECKPOINT_MAX 4096
+#define SUM_FORMAT "%016" PRIx64 "\"}\n"
+#define SUM_SIZE   (16 + sizeof "\"}\n" - 1) /* the end of a checkpoint, from its digits on */
 
 bool change_file_is_change(struct view line)
 {
@@ -53,6 +52,11 @@ uint64_t change_file_append_checkpoint(struct bytes *out, struct checksum_stream
                  timestamp_of(c->point.time_ms).text);
     if (c->recorded_ms != 0)
         bytes_printf(out, ",\"recorded\":\"%s\"", timestamp_of(c->recorded_ms).text);
+    if (c->auth_state != 0)
+        bytes_printf(out, ",\"auth_state\":%" PRIu64, c->auth_state);
+    if (c->step.text.size > 0)
+        bytes_printf(out, ",\"%s\":\"%.*s\"", c->step.is_continued ? "auth_more" : "auth_change",
+                     (int)c->step.text.size, (const char *)c->step.text.data);
     return append_sum(out, begin, sum);
 }
 
@@ -107,8 +111,9 @@ static bool take_line(struct change_file *f, struct view *line)
     return false;
 }
 
-enum { FORMAT, CLUSTER, REVISION, TIME, RECORDED, FIELDS };
-static const char *const field_names[FIELDS] = {"raftd_archive", "cluster", "revision", "time", "recorded"};
+enum { FORMAT, CLUSTER, REVISION, TIME, RECORDED, AUTH_STATE, AUTH_CHANGE, AUTH_MORE, FIELDS };
+static const char *const field_names[FIELDS] = {"raftd_archive", "cluster",    "revision",    "time",
+                                                "recorded",      "auth_state", "auth_change", "auth_more"};
 
 static bool check_sum(struct change_file *f, struct view line, uint64_t *sum)
 {
@@ -138,15 +143,23 @@ static bool check_header(struct change_file *f, const struct json_line_field *fi
     return true;
 }
 
+static void take_users(const struct change_file *f, const struct json_line_field *fields, struct checkpoint *next)
+{
+    (void)json_line_number(&fields[AUTH_STATE], &next->auth_state);
+    next->step.is_continued = fields[AUTH_MORE].kind == LINE_STRING;
+    next->step.text = fields[next->step.is_continued ? AUTH_MORE : AUTH_CHANGE].text;
+    next->follows_step = f->verified.follows_step || next->step.text.size > 0;
+}
+
 static bool take_checkpoint(struct change_file *f, struct view line)
 {
     struct json_line_field fields[FIELDS] = {{.kind = LINE_ABSENT}};
-    uint8_t texts[CHECKPOINT_MAX];
-    struct json_line json = {.names = field_names, .fields = fields, .count = FIELDS, .known = FIELDS, .texts = texts};
+    struct json_line json = {
+        .names = field_names, .fields = fields, .count = FIELDS, .known = FIELDS, .texts = f->texts};
     struct checkpoint next = {.changes = f->changes, .end = f->in->offset};
     const bool is_header = f->verified.end == 0;
 
-    if (line.size > sizeof texts || !check_sum(f, line, &next.sum))
+    if (line.size > sizeof f->texts || !check_sum(f, line, &next.sum))
         return fail(f, "the checksum does not match the preceding lines");
     if (!json_line_parse(&json, view_of(line.data, line.size - 1)))
         return fail(f, "the checkpoint is not a JSON object");
@@ -160,6 +173,7 @@ static bool take_checkpoint(struct change_file *f, struct view line)
         return fail(f, "the checkpoint has no time");
     if (fields[RECORDED].kind == LINE_STRING)
         (void)timestamp_parse(fields[RECORDED].text, &next.recorded_ms, NULL);
+    take_users(f, fields, &next);
     f->verified = next;
     return true;
 }

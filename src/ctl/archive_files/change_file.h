@@ -10,7 +10,11 @@
  * counts as far as its last valid checkpoint, so a torn write never yields part of a
  * transaction.
  *
- * If a checkpoint's time is far ahead of the archiver's clock, that clock is in "recorded". */
+ * If a checkpoint's time is far ahead of the archiver's clock, that clock is in "recorded".
+ *
+ * "auth_state" is a state that the users had at the checkpoint or later (wire/auth/auth_step.h).
+ * "auth_change" has a step that leads to it, in base64. A long step continues in "auth_more" of the
+ * next checkpoints, and only the last of these has its revision and state. */
 #ifndef CTL_ARCHIVE_FILES_CHANGE_FILE_H
 #define CTL_ARCHIVE_FILES_CHANGE_FILE_H
 
@@ -23,13 +27,29 @@
 
 #define ARCHIVE_FORMAT 1
 
+/* The size of a checkpoint, and of the part of a step in it. */
+constexpr size_t CHECKPOINT_MAX = 4096;
+constexpr size_t CHECKPOINT_STEP_MAX = CHECKPOINT_MAX - 256;
+
 struct checkpoint {
     struct archive_point point; /* the header has the time 0 */
     uint64_t changes;           /* the number of changes before it */
     uint64_t end;               /* the offset after its line */
     uint64_t sum;
     uint64_t recorded_ms; /* the archiver's clock, or 0 */
+    uint64_t auth_state;  /* 0: unknown */
+    bool follows_step;    /* this checkpoint or an earlier one of the file has part of a step */
+    struct {
+        struct view text; /* empty: none. It is valid only until the next line */
+        bool is_continued;
+    } step;
 };
+
+/* Returns whether the file shows only that nothing has changed until this checkpoint. */
+static inline bool checkpoint_is_idle(const struct checkpoint *c)
+{
+    return c->changes == 0 && !c->follows_step;
+}
 
 /* Returns whether a line of a change file or of a watch, or its beginning, is that of a change. */
 bool change_file_is_change(struct view line);
@@ -49,7 +69,8 @@ struct change_file {
     struct reader *in;
     struct checksum_stream *sum;
     uint64_t changes;
-    struct checkpoint verified; /* the last checkpoint so far; all zeros before the header */
+    struct checkpoint verified;    /* the last checkpoint so far; all zeros before the header */
+    uint8_t texts[CHECKPOINT_MAX]; /* its strings */
 };
 
 enum change_file_item { ITEM_CHANGE, ITEM_CHECKPOINT, ITEM_NONE };

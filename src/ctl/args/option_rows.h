@@ -95,6 +95,7 @@ OPTION(OPTION_ROUND_TRIPS, KIND_FLAG, round_trips, "round-trips",
        .text = "show the round trip from the leader to each member")
 OPTION(OPTION_OUT, KIND_TEXT, out, "out", "FILE", .text = "write the token to this new file")
 OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which other tools can read")
+OPTION(OPTION_KEYS_ONLY, KIND_FLAG, keys_only, "keys-only", .text = "leave out the users, roles and rate limits")
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
 OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload",
        .keeps_abbreviations = true)

@@ -181,6 +181,8 @@ int run_backup(struct ctl *ctl)
         errx(EXIT_USAGE, "backup takes -dry-run only with -archive, and without -json");
     if (ctl->args.cluster != 0 && ctl->args.archive == NULL)
         errx(EXIT_USAGE, "backup takes -cluster only with -archive");
+    if (ctl->args.keys_only && ctl->args.archive == NULL)
+        errx(EXIT_USAGE, "backup takes -keys-only only with -archive; -lines has only keys, too");
     if (!ctl->args.dry_run)
         check_target(target);
     if (ctl->args.archive != NULL)

@@ -40,7 +40,7 @@ static struct moment moment_of(const struct arguments *args)
     if (text_u64(before, INT64_MAX, &value) == 0)
         return (struct moment){MOMENT_REVISION, value - 1};
     CHECK(timestamp_parse(view_of_text(before), &value, NULL) == 0);
-    return (struct moment){MOMENT_TIME, MAX(value, 1) - 1};
+    return (struct moment){MOMENT_TIME, value};
 }
 
 /* Returns the end of the archive's last period, or 0. */
@@ -123,6 +123,37 @@ static void print_needed_files(const struct catalogue *c, const struct moment_ch
 
 enum attempt { ATTEMPT_SAVED, ATTEMPT_FOUND_CORRUPTION, ATTEMPT_IMPOSSIBLE };
 
+static void object_to_leases(const struct arguments *args, uint64_t count)
+{
+    consent_object_unless_forced(args, PROBLEM_INCOMPLETE,
+                                 "the archive lacks the TTL of %" PRIu64 " lease%s that had ended before the archiver "
+                                 "received the keys, and would use %s: choose another moment",
+                                 count, text_plural(count), output_time(REBUILD_GUESSED_TTL_MS / 1000).text);
+}
+
+static enum attempt write_backup(struct catalogue *c, struct rebuild_plan plan, const struct arguments *args,
+                                 struct rebuilt *out)
+{
+    const struct rebuild_options options = {.scope = args->keys_only ? BACKUP_OF_KEYS : BACKUP_WITH_USERS,
+                                            .may_guess_leases = consent_is_forced(args, PROBLEM_INCOMPLETE)};
+
+    switch (rebuild_backup(c, plan, options, args->operands[0], out)) {
+    case REBUILD_SAVED:
+        return ATTEMPT_SAVED;
+    case REBUILD_CORRUPT:
+        return ATTEMPT_FOUND_CORRUPTION;
+    case REBUILD_LACKS_USERS:
+        consent_object("the archive has not recorded the users of that moment, so a removed user or a former "
+                       "password could return: choose the revision of a base, or add -keys-only");
+        break;
+    case REBUILD_LACKS_LEASES:
+        object_to_leases(args, out->guessed_leases);
+        break;
+    }
+    consent_exit_if_objected();
+    abort();
+}
+
 static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choice *choice, struct moment wanted,
                                    const struct arguments *args, struct rebuilt *out)
 {
@@ -142,11 +173,12 @@ static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choi
             return ATTEMPT_FOUND_CORRUPTION;
         }
         plan = moment_plan(c, choice->period, limit);
+        plan.time_ms = wanted.value;
     }
     if (proof_results_warn(c, plan))
         consent_object_unless_forced(args, PROBLEM_UNVERIFIED, "choose a moment that -verify lists as proven");
     consent_exit_if_objected();
-    return rebuild_backup(c, plan, args->operands[0], out) ? ATTEMPT_SAVED : ATTEMPT_FOUND_CORRUPTION;
+    return write_backup(c, plan, args, out);
 }
 
 static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,

@@ -28,7 +28,7 @@ static const char *explain_absence(const struct moment_choice *choice)
 static void suggest_moment(const char *side, struct archive_point point)
 {
     warnx("the nearest %s moment is %s, revision %" PRIu64 ": use -before %s", side, time_in_words(point.time_ms).text,
-          point.revision, timestamp_of(point.time_ms + 1).text);
+          point.revision, timestamp_of(point.time_ms).text);
 }
 
 static void report_refusal(const struct catalogue *c, struct moment wanted, const char *cause)
@@ -38,7 +38,7 @@ static void report_refusal(const struct catalogue *c, struct moment wanted, cons
     if (wanted.kind == MOMENT_REVISION)
         why_printf(&moment, "revision %" PRIu64, wanted.value);
     if (wanted.kind == MOMENT_TIME)
-        why_printf(&moment, "%s", time_in_words(wanted.value + 1).text);
+        why_printf(&moment, "%s", time_in_words(wanted.value).text);
     warnx("the archive %s cannot provide %s: %s", c->directory, moment.text, cause);
 }
 
@@ -81,7 +81,7 @@ void moment_report_other_cluster(const struct periods *periods, const struct per
     }
     if (other != NULL)
         warnx("the archive also has the earlier cluster %" PRIu64 ", until %s: for that, use -before %s",
-              other->cluster, time_in_words(other->end.time_ms).text, timestamp_of(other->end.time_ms + 1).text);
+              other->cluster, time_in_words(other->end.time_ms).text, timestamp_of(other->end.time_ms).text);
 }
 
 /* After a rollback of its disks, a cluster gives out the same revisions again. */

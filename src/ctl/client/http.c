@@ -449,6 +449,8 @@ static struct curl_slist *headers_new(const struct http_request *r)
         headers = curl_slist_append(headers, r->condition);
     if (r->asks_to_forward)
         headers = curl_slist_append(headers, "Raftd-Forward: 1");
+    if (r->asks_for_users)
+        headers = curl_slist_append(headers, "Raftd-Users: included");
     return headers;
 }
 

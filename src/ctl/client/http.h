@@ -62,6 +62,7 @@ struct http_request {
     const char *body_type; /* the Content-Type, or NULL if the route does not require one */
     enum http_accept wants;
     bool asks_to_forward; /* true to send Raftd-Forward */
+    bool asks_for_users;  /* true to send Raftd-Users */
     /* The progress line to update, or NULL. It counts the bytes of `body` that were sent or, for a
      * request without a body, the bytes of a streamed response. */
     struct progress *progress;

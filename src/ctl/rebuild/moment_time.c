@@ -53,7 +53,7 @@ static bool take_change(void *timeline, const struct change_line *change, const 
 /* Returns false if a file is corrupt. */
 static bool list_points(struct timeline *t, struct catalogue *c)
 {
-    const struct rebuild_plan plan = {t->choice->plan.base, t->choice->period->end.revision};
+    const struct rebuild_plan plan = {.base = t->choice->plan.base, .revision = t->choice->period->end.revision};
     struct change_walk *walk = xmalloc(sizeof *walk);
 
     change_walk_init(walk, c, take_change, t);

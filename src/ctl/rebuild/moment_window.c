@@ -25,7 +25,7 @@ struct survey {
 
 static bool has_changes(const struct survey *s, size_t entry)
 {
-    const struct rebuild_plan all = {s->period->first_base, s->period->end.revision};
+    const struct rebuild_plan all = {.base = s->period->first_base, .revision = s->period->end.revision};
 
     return s->catalogue->entries[entry].has_data && moment_needs_changes(s->catalogue, all, entry);
 }

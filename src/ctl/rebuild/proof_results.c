@@ -74,9 +74,10 @@ static bool has_expired(const struct disproved_range *range, const struct catalo
 bool proof_results_warn(const struct catalogue *c, struct rebuild_plan plan)
 {
     struct proof_results r;
-    bool has_warned = false;
 
     proof_results_load(&r, c->directory);
+
+    bool has_warned = r.is_unreadable;
     for (size_t i = 0; i < r.range_count; i++) {
         const struct disproved_range *range = &r.ranges[i];
 
@@ -136,7 +137,8 @@ void proof_results_load(struct proof_results *r, const char *directory)
 
     *r = (struct proof_results){};
     if (file == NULL) {
-        if (errno != ENOENT)
+        r->is_unreadable = errno != ENOENT;
+        if (r->is_unreadable)
             warn("warning: cannot read the results of the proofs in %s", path.text);
         return;
     }

@@ -31,6 +31,7 @@ struct proof_results {
 
     struct disproved_range *ranges;
     size_t range_count;
+    bool is_unreadable; /* the file exists, so it may have any result */
 };
 
 /* Initializes *r. A missing file or an invalid line gives no result. */
@@ -43,8 +44,8 @@ void proof_results_clear(struct proof_results *r);
 void proof_results_add_range(struct proof_results *r, struct disproved_range range);
 void proof_results_remove_range(struct proof_results *r, const struct archive_name *base);
 
-/* Prints a warning for each disproved range of the archive from which `plan` needs changes.
- * Returns whether there is one. */
+/* Prints a warning for each disproved range of the archive from which `plan` needs changes, or
+ * if the results cannot be read. Returns whether it has printed one. */
 bool proof_results_warn(const struct catalogue *c, struct rebuild_plan plan);
 
 #endif

@@ -8,12 +8,15 @@
 #include "ctl/limits.h"
 #include "ctl/rebuild/draft.h"
 #include "ctl/rebuild/merge.h"
+#include "ctl/rebuild/moment_users.h"
 #include "store/disk/dump_file.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
 
 struct writing {
     struct reader *base;
+    const struct moment_users *users;
+    struct rebuild_options options;
     struct backup_draft draft;
     struct bytes piece;
     struct dump_encoder encoder;
@@ -35,54 +38,81 @@ static void write_record(void *writing, const struct record *r)
         write_piece(w);
 }
 
-static void write_header_and_users(struct writing *w, struct archive_point last)
+/* Without its users, a backup must not reach a server that admits more clients than they did. */
+static void leave_out_users(struct dump_header *h, const struct moment_users *users)
+{
+    if (users->auth.is_on || !users->is_certain)
+        dump_set_auth_mode(h, AUTH_MODE_USERS);
+    metadata_set_auth_of_backup(&h->metadata, (struct auth_metadata){});
+}
+
+static void write_header(struct writing *w, struct archive_point last)
 {
     struct dump_header *header = xmalloc(sizeof *header);
-    struct record user;
 
     *header = w->base->header;
-    header->position.index = MAX(header->position.index, last.revision);
+    header->position.index = MAX(w->users->index, last.revision);
     metadata_restart(&header->metadata, last.revision, last.time_ms);
+    if (w->options.scope == BACKUP_WITH_USERS)
+        metadata_set_auth_of_backup(&header->metadata, w->users->auth);
+    else
+        leave_out_users(header, w->users);
     w->encoder = dump_encode_header(header, &w->piece);
     free(header);
-    while (dump_read_auth(w->base, &user))
-        dump_encode_auth(&w->encoder, &user);
 }
 
-static bool write_backup(struct merge *m, const char *target)
+static enum rebuild_end write_content(struct writing *w, struct merge *m)
 {
-    struct writing w = {.base = m->base.in, .piece.limit = BYTES_NO_LIMIT};
+    const bool has_users = w->options.scope == BACKUP_WITH_USERS;
+    const bool are_users_right = !has_users || moment_users_encode(w->users, w->base, &w->encoder);
+    const enum merge_end end = merge_run(m, (struct merge_sink){write_record, w});
 
-    backup_draft_open(&w.draft, target);
-    w.draft.progress.label = "writing";
-    write_header_and_users(&w, m->result.point);
-
-    const enum merge_end end = merge_run(m, (struct merge_sink){write_record, &w});
     if (end == MERGE_SCRATCH_FAILED)
-        backup_draft_fail(&w.draft, w.draft.path);
-    (void)dump_encode_end(&w.encoder);
-    write_piece(&w);
-    bytes_clear(&w.piece);
-    progress_end(&w.draft.progress);
-    if (end == MERGE_CORRUPT) {
-        backup_draft_discard(&w.draft);
-        return false;
-    }
-    backup_draft_commit(&w.draft, target);
-    return true;
+        backup_draft_fail(&w->draft, w->draft.path);
+    if (end == MERGE_CORRUPT)
+        return REBUILD_CORRUPT;
+    if (!are_users_right)
+        return REBUILD_LACKS_USERS;
+    if (m->result.guessed_leases > 0 && !w->options.may_guess_leases)
+        return REBUILD_LACKS_LEASES;
+    return REBUILD_SAVED;
 }
 
-bool rebuild_backup(struct catalogue *c, struct rebuild_plan plan, const char *target, struct rebuilt *out)
+/* Standard output gets no trailer after a failure, so that no reader accepts the backup. */
+static enum rebuild_end write_backup(struct writing *w, struct merge *m, const char *target)
+{
+    backup_draft_open(&w->draft, target);
+    w->draft.progress.label = "writing";
+    write_header(w, m->result.point);
+
+    const enum rebuild_end end = write_content(w, m);
+    (void)dump_encode_end(&w->encoder);
+    if (end == REBUILD_SAVED)
+        write_piece(w);
+    bytes_clear(&w->piece);
+    progress_end(&w->draft.progress);
+    if (end == REBUILD_SAVED)
+        backup_draft_commit(&w->draft, target);
+    else
+        backup_draft_discard(&w->draft);
+    return end;
+}
+
+enum rebuild_end rebuild_backup(struct catalogue *c, struct rebuild_plan plan, struct rebuild_options options,
+                                const char *target, struct rebuilt *out)
 {
     const struct path temporary = path_add(dir_temporary(), "/raftctl");
     struct merge *m = merge_open(c, plan, backup_goes_to_stdout(target) ? temporary.text : target);
 
     if (m == NULL)
-        return false;
+        return REBUILD_CORRUPT;
 
-    const bool is_written = write_backup(m, target);
-    if (is_written)
-        *out = m->result;
+    struct moment_users users = moment_users_find(c, plan, &m->base.in->header);
+    struct writing w = {.base = m->base.in, .users = &users, .options = options, .piece.limit = BYTES_NO_LIMIT};
+    const bool lacks_users = options.scope == BACKUP_WITH_USERS && !users.is_certain;
+    const enum rebuild_end end = lacks_users ? REBUILD_LACKS_USERS : write_backup(&w, m, target);
+    *out = m->result;
+    moment_users_clear(&users);
     merge_close(m);
-    return is_written;
+    return end;
 }

@@ -7,11 +7,19 @@
 #include <stdint.h>
 
 #include "ctl/archive_files/catalogue.h"
+#include "wire/dump.h"
 
 struct rebuild_plan {
     size_t base; /* the index of its entry */
     /* The backup has the changes up to this revision, which the base backup's period must reach. */
     uint64_t revision;
+    /* Unless it is 0, the users are those of this time, at which the keys still had that revision. */
+    uint64_t time_ms;
+};
+
+struct rebuild_options {
+    enum backup_scope scope;
+    bool may_guess_leases;
 };
 
 struct rebuilt {
@@ -20,8 +28,14 @@ struct rebuilt {
     uint64_t guessed_leases; /* leases whose TTL and owner the archive lacks */
 };
 
-/* Writes the file `target`. If it meets a corrupt file, it reports that, updates the file's entry
- * in the catalogue, and returns false without changing `target`. It exits on a local error. */
-bool rebuild_backup(struct catalogue *c, struct rebuild_plan plan, const char *target, struct rebuilt *out);
+enum rebuild_end {
+    REBUILD_SAVED,
+    REBUILD_CORRUPT, /* a file was reported, and its entry in the catalogue is updated */
+    REBUILD_LACKS_USERS,
+    REBUILD_LACKS_LEASES /* out->guessed_leases has their number */
+};
+/* Only REBUILD_SAVED changes the file `target`. The function exits on a local error. */
+enum rebuild_end rebuild_backup(struct catalogue *c, struct rebuild_plan plan, struct rebuild_options options,
+                                const char *target, struct rebuilt *out);
 
 #endif

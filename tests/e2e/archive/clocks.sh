@@ -17,7 +17,7 @@ start_with_clock() { # N OPTION...
 }
 
 # write VALUE: a moment after the response is then moments[VALUE], by the right clock.
-# The pause is needed because -before excludes the millisecond that it names.
+# The pause keeps the next change out of the millisecond that is noted.
 declare -A moments=()
 write() {
     check "the key is set to $1" ctl put key "$1"

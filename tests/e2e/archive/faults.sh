@@ -173,7 +173,6 @@ start_archiver -token-file ops.token
 eventually "an administrator's archive gets a base" 10 has_bases 1
 export RAFTCTL_TOKEN_FILE=ops.token
 check "authentication is enabled" ctl auth enable -yes
-eventually "that causes a base" 20 has_bases 2
 is_whole_after "the start of authentication"
 matches "the changes name their user" '"user":"ops"' "$(search '"key":"mark"')"
 end_archiver TERM

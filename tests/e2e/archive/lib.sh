@@ -19,6 +19,13 @@ end_archiver() {
     unset 'pids[archiver]'
 } 2>/dev/null
 
+# restart_for_base [OPTION...]: a new archiver takes a base if users have changed since the last one.
+restart_for_base() {
+    eventually "the change of users is archived" 10 has_archived "$(applied_of 1)"
+    end_archiver TERM
+    start_archiver "$@"
+}
+
 # while_paused COMMAND...: for a command that lists the archive and then opens its files. A running
 # archiver would rename the open file in between.
 while_paused() {

@@ -52,7 +52,8 @@ matches "the manual's search finds the values" 'deleted.*changed: "green".*creat
 check "and its backup is that of the moment" python3 "$top/tests/nemesis/archives.py" same first.dump moment.dump
 
 ctl user add web write:app/ >/dev/null 2>&1
-eventually "a change of users causes a base" 10 has_bases 2
+restart_for_base "${options[@]}" -command ./upload
+eventually "a new archiver takes a base after a change of users" 10 has_bases 2
 save good
 eventually "the archive's time goes on while the cluster is idle" 10 has_passed_time "$EPOCHSECONDS"
 good_time=@$EPOCHREALTIME
@@ -68,8 +69,11 @@ newest="($last|$(applied_of 1))"
 eventually "the deletion is archived" 5 has_archived "$last"
 matches "the files can be searched" '"key":"app/a","etag":[0-9]+,"time":"20.*"client":"[0-9.:]+","deleted":true' \
     "$(search app/a)"
-check "the time of a change gives the state before it" \
-    rebuilds good -before "$(search -oP '"key":"app/a".*"time":"\K[^"]+(?=.*deleted)')"
+deleted_at=$(search -oP '"key":"app/a".*"time":"\K[^"]+(?=.*deleted)')
+check "the millisecond before a change gives the state before it" \
+    rebuilds good -before "$(date -u -d "$deleted_at - 0.001 seconds" +%FT%T.%3NZ)"
+ctl backup -archive "$archive" -before "$deleted_at" deleted.dump >/dev/null
+gives 1 '' get app/a -from deleted.dump # as with get -at
 equals "a base among unclosed changes is no gap" 0 "$(gauge gaps)"
 check "the files have each change once" has_each_change_once
 check "the metrics are well formed" metrics_are_well_formed "$archive/archive.prom"
@@ -119,6 +123,7 @@ check "the newest moment is still that of the old cluster" rebuilds last
 gives 0 'Done' restore -prefix app/ moment.dump -yes
 equals "a prefix is restored from the rebuilt backup" 2 "$(ctl get app/b)"
 ctl user add ops admin >/dev/null 2>&1
+restart_for_base -command ./upload -keep 1s
 has_replaced_empty_base() {
     has_bases 3 && [ "$(find "$archive" -name '*-k3.dump' | wc -l)" = 1 ]
 }

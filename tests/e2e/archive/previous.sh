@@ -62,6 +62,7 @@ equals "all members run this release" 3 "$(ctl status | grep -c " $("$raftd" -ve
 note_moment upgraded 8
 check "a further key separates that revision from the change of users" ctl put separator 1
 check "a user is added" ctl user add web write:app/ -out web.token
+restart_for_base -command ./upload
 eventually "this release takes a base" 10 has_bases 2
 eventually "and proves it from the changes that both have recorded" 20 test -s "$archive/archive.proven"
 note_moment based 9
@@ -79,9 +80,13 @@ for place in "$archive" bucket; do
         "$(ctl backup -archive "$place" -verify 2>&1; echo "status $?")"
     for programs in "$old" "$new"; do
         for moment in "${!revisions[@]}"; do
+            [ "$programs/$moment" != "$new/returned" ] || continue
             archive=$place raftctl=$programs/raftctl check "${place##*/}: ${programs##*/} rebuilds the moment '$moment'" \
                 rebuilds "$moment" -revision "${revisions[$moment]}"
         done
     done
+    returned=(backup -archive "$place" -revision "${revisions[returned]}" keys.dump)
+    gives 2 'has not recorded the users' "${returned[@]}"
+    gives 0 saved "${returned[@]}" -keys-only
 done
 finish

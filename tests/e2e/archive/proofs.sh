@@ -56,10 +56,13 @@ gauge_exceeds() { # NAME VALUE
     [ "$(gauge "$1")" -gt "$2" ] 2>/dev/null
 }
 
-# start_for_base [OPTION...]: a new archiver takes a base at once after a change of users.
+# start_for_base [OPTION...]: an archiver takes a base at once if it has missed a change of users.
 users=0
 start_for_base() {
     ctl user add "user$((++users))" read:app/ >/dev/null 2>&1
+    stop 1
+    start 1
+    eventually "the member has forgotten that change" 10 ready 1
     start_archiver "$@"
 }
 
@@ -251,6 +254,7 @@ eventually "a restart keeps the disproof" 10 gauge_is disproved_revision "$dispr
 equals "and the last proof" "$proven $proof_time" "$(gauge proven_revision) $(gauge proof_timestamp_seconds)"
 ctl put later 1
 ctl user add later read:app/ >/dev/null 2>&1
+with_clock restart_for_base
 eventually "a later base is proven" 10 has_proven_base 6
 equals "the disproof stays for an alert" "$disproved" "$(gauge disproved_revision)"
 echo '500 0' >clock.new && mv clock.new clock
@@ -295,6 +299,7 @@ start_archiver
 eventually "an archive has a base" 10 has_checked_base 1
 ctl put rotten 1
 ctl user add second read:app/ >/dev/null 2>&1
+restart_for_base
 eventually "and a second one" 10 has_proven_base 2
 set_key tail 2
 find_tail_file() {

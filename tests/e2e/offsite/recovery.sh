@@ -68,6 +68,7 @@ red=$revision
 change green
 green=$revision
 ctl user add web read >/dev/null 2>&1
+restart_for_base -command "$program"
 eventually "and a second one" 20 has_copy "*-r*0$green-r*.dump"
 change blue
 end_archiver TERM
