@@ -8,6 +8,8 @@ raftctl_SOURCES = \
 	src/ctl/archive/change_writer.h \
 	src/ctl/archive/continuity.c \
 	src/ctl/archive/metrics.c \
+	src/ctl/archive/proof_job.c \
+	src/ctl/archive/proof_job.h \
 	src/ctl/archive/proofs.c \
 	src/ctl/archive/proofs.h \
 	src/ctl/archive/reports.c \

@@ -1,4 +1,4 @@
-/* proofs.h -- proves each new base backup in a child process (rebuild/proof.h), and remembers the
+/* proofs.h -- proves each new base backup in a child process (proof_job.h), and remembers the
  * results (rebuild/proof_results.h).
  *
  * The newest base backup is proven again when its file changes, and daily, so the time of the last
@@ -15,29 +15,20 @@
 #include <sys/types.h>
 
 #include "ctl/archive/archiver.h"
+#include "ctl/archive/proof_job.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/client/client.h"
 #include "ctl/rebuild/proof_results.h"
 
-struct proof_report;
-
-enum proof_task { TASK_PROOF, TASK_CHECK };
-
 struct proofs {
-    struct client *client;
-    const struct catalogue *catalogue;
+    struct proof_job job;
     struct proof_results results;
     uint64_t hold_ms;  /* until when the disproof is reported in any case, by clock_now_ms */
     uint64_t check_ms; /* when the next check of the files is due, by clock_now_ms */
 
-    pid_t child; /* 0: none */
-    enum proof_task task;
-    uint64_t start_ms; /* of the child, by clock_now_ms */
-    struct proof_report *report;
-    struct archive_name base; /* of the running or the last proof */
-    uint64_t modified_ns;     /* of its file */
-    /* If that proof has missed leases, a revision that the cluster had afterwards; or 0. */
-    uint64_t awaited_revision;
+    pid_t child;          /* 0: none */
+    uint64_t start_ms;    /* of the child, by clock_now_ms */
+    uint64_t modified_ns; /* of the file of job.base */
     struct backoff retry; /* delays proofs after one without a result */
     struct backoff pause; /* delays proofs and checks after a corrupt file */
     struct why problem;

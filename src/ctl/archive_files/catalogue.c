@@ -103,6 +103,11 @@ void catalogue_remove(struct catalogue *c, const struct archive_name *name)
     memmove(e, e + 1, (size_t)(c->entries + c->count - e) * sizeof *e);
 }
 
+bool catalogue_series_has_ended(const struct catalogue *c, const struct archive_name *name)
+{
+    return !archive_name_shares_series(&c->entries[c->count - 1].name, name);
+}
+
 void catalogue_clear(struct catalogue *c)
 {
     for (size_t i = 0; i < c->count; i++) {

@@ -36,6 +36,8 @@ void catalogue_add(struct catalogue *c, const struct archive_name *name);
 /* Returns the entry of this name, or NULL. It is fast for the newest files. */
 struct catalogue_entry *catalogue_find(struct catalogue *c, const struct archive_name *name);
 void catalogue_remove(struct catalogue *c, const struct archive_name *name);
+/* Returns whether a later series than that of `name` has begun. */
+bool catalogue_series_has_ended(const struct catalogue *c, const struct archive_name *name);
 void catalogue_clear(struct catalogue *c);
 
 /* Why the moments before a period are missing. */
