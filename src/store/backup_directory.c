@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -21,6 +22,7 @@
 #include "wire/content.h"
 #include "wire/reader.h"
 
+#define MARK_ENDING      ".extra"
 #define NUMBER_TEXT_SIZE sizeof "18446744073709551615"
 #define SENT_TEXT_SIZE   (4 * NUMBER_TEXT_SIZE + sizeof "destination=elsewhere=written_ms=")
 
@@ -49,9 +51,30 @@ static struct path hidden_path(const struct backup_directory *f, const char *end
     return path;
 }
 
+/* The mark is not in the backup's name, because earlier releases would not recognize that name. */
+static struct path mark_path(const struct backup_directory *f, const struct backup_name *name)
+{
+    struct path path;
+
+    snprintf(path.text, sizeof path.text, "%s/.%s" MARK_ENDING, f->path, backup_name_format(name).text);
+    return path;
+}
+
+static bool exists(const char *path)
+{
+    struct stat ignored;
+
+    return lstat(path, &ignored) == 0;
+}
+
+static bool is_own(const struct backup_directory *f, const struct backup_name *name)
+{
+    return name->cluster == f->cluster && strcmp(name->member, f->member) == 0;
+}
+
 static void append_if_backup(struct bytes *files, DIR *dir, const char *name)
 {
-    struct backup_file file;
+    struct backup_file file = {};
     struct stat st;
 
     if (!backup_name_parse(name, &file.name))
@@ -97,9 +120,11 @@ enum err backup_directory_list_own(const struct backup_directory *f, struct back
     if (err != 0)
         return err;
     for (size_t i = 0; i < out->count; i++)
-        if (out->all[i].name.cluster == f->cluster && strcmp(out->all[i].name.member, f->member) == 0)
+        if (is_own(f, &out->all[i].name))
             out->all[own++] = out->all[i];
     out->count = own;
+    for (size_t i = 0; i < own; i++)
+        out->all[i].is_extra = exists(mark_path(f, &out->all[i].name).text);
     backup_retention_sort(out);
     return 0;
 }
@@ -256,6 +281,18 @@ static struct backup_name name_of(const struct backup_directory *f, const struct
     return name;
 }
 
+/* The backup is published afterwards, which makes the mark durable too. */
+static enum err mark_extra(const struct backup_directory *f, const struct backup_name *name, struct why *why)
+{
+    const struct path path = mark_path(f, name);
+    const int fd = open(path.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        return errno == EEXIST ? 0 : file_failed(why, "create", path.text);
+    close(fd);
+    return 0;
+}
+
 enum err backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
                               struct why *why)
 {
@@ -269,11 +306,13 @@ enum err backup_directory_add(const struct backup_directory *f, struct backup_or
     order->written = stat(path.text, &st) == 0 ? (uint64_t)st.st_size : 0;
     if (err == 0)
         err = read_content(path.text, f->cancel, &content, why);
-    if (err == 0) {
+    if (err == 0)
         name = name_of(f, order, &content);
+    if (err == 0 && order->is_extra)
+        err = mark_extra(f, &name, why);
+    if (err == 0)
         err = file_explain(why, dump_file_publish(draft, backup_directory_path(f->path, &name).text), "rename",
                            path.text);
-    }
     dump_file_free(draft);
     if (err == 0)
         *out = name;
@@ -282,7 +321,43 @@ enum err backup_directory_add(const struct backup_directory *f, struct backup_or
     return err;
 }
 
+enum err backup_directory_promote(const struct backup_directory *f, struct backup_file *file, struct why *why)
+{
+    const struct path mark = mark_path(f, &file->name);
+    const enum err err = file_explain(why, file_remove(mark.text), "remove", mark.text);
+
+    if (err == 0)
+        file->is_extra = false;
+    return err;
+}
+
 /* ---- removing ---- */
+
+static bool parse_mark(const char *text, struct backup_name *out)
+{
+    struct backup_file_name backup;
+    const char *ending = strrchr(text, '.');
+
+    if (text[0] != '.' || ending == text || strcmp(ending, MARK_ENDING) != 0)
+        return false;
+    if (text_copy(backup.text, sizeof backup.text, view_of(text + 1, (size_t)(ending - text) - 1)) != 0)
+        return false;
+    return backup_name_parse(backup.text, out);
+}
+
+/* An operator, the command or an earlier release may have removed the backup. */
+static void remove_stale_marks(const struct backup_directory *f)
+{
+    DIR *dir = opendir(f->path);
+    struct backup_name name;
+
+    if (dir == NULL)
+        return;
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+        if (parse_mark(entry->d_name, &name) && is_own(f, &name) && !exists(backup_directory_path(f->path, &name).text))
+            (void)file_remove(mark_path(f, &name).text); /* else the next call does */
+    closedir(dir);
+}
 
 static enum err remove_expired(const struct backup_directory *f, const enum backup_rank *ranks,
                                struct backup_files *own, struct why *why)
@@ -313,6 +388,7 @@ enum err backup_directory_prune(const struct backup_directory *f, const struct b
     const enum err err = remove_expired(f, ranks, own, why);
 
     free(ranks);
+    remove_stale_marks(f);
     return err;
 }
 
@@ -325,7 +401,7 @@ void backup_directory_drop_repeat(const struct backup_directory *f, const struct
         return;
 
     const struct backup_name *original = &own->all[end - 3].name, *repeat = &own->all[end - 2].name;
-    if (backup_retention_pins(rules, repeat))
+    if (!own->all[end - 2].is_extra || backup_retention_pins(rules, repeat))
         return;
     if (!backup_directory_is_current(f, original, kv, auth))
         return;
@@ -398,6 +474,9 @@ size_t backup_directory_free_space(const struct backup_directory *f, const struc
     const size_t count = own->count, end = backup_retention_end(own, rules->revision);
     enum backup_rank *ranks = backup_retention_rank(own, rules);
 
+    for (size_t i = 0; i < count; i++)
+        if (order->is_extra && ranks[i] > BACKUP_EXTRA)
+            ranks[i] = BACKUP_PINNED;
     if (end < count) /* those above the store's revision do not replace these */
         (void)pin_newest_valid(f, own, end, ranks);
     if (pin_newest_valid(f, own, count, ranks) && expire_bytes(own, shortfall_of(f, order), ranks))

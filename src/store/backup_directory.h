@@ -2,6 +2,7 @@
  *
  *     DIR/                           mode 0700, created with its parents; files have mode 0600
  *       raftd-TIME-...dump           a verified backup (wire/backup_name.h)
+ *       .raftd-TIME-...dump.extra    an empty file that marks it as extra (backup_retention.h)
  *       .raftd-CLUSTER-NAME.draft    a backup that is being written or verified
  *       .raftd-CLUSTER-NAME.sent     the progress of -backup-command (struct backup_sent)
  *
@@ -64,6 +65,7 @@ struct backup_order {
     uint64_t to_grow;
     uint64_t serial;
     uint64_t wall_ms;
+    bool is_extra;
     uint64_t written; /* set by backup_directory_add, even on failure: the bytes written */
 };
 /* Writes a backup under a temporary name (a draft), reads it back from the disk as raftd verify
@@ -73,19 +75,22 @@ struct backup_order {
 enum err backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
                               struct why *why);
 
-/* Removes the expired backups from the directory and from *own. */
+/* Turns an extra backup into a scheduled one. */
+enum err backup_directory_promote(const struct backup_directory *f, struct backup_file *file, struct why *why);
+
+/* Removes the expired backups from the directory and from *own, and the marks of missing ones. */
 enum err backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
                                 struct backup_files *own, struct why *why);
 /* To be called after a backup was added although the store may be unchanged. If the two backups
- * before it have the same content, removes the later of them from the directory and from *own. So
- * any number of such backups takes only one place in the retention. */
+ * before it have the same content, and the later of them is extra, removes it from the directory
+ * and from *own. So any number of such backups takes only one place in the retention. */
 void backup_directory_drop_repeat(const struct backup_directory *f, const struct backup_retention *rules,
                                   struct kv_store *kv, enum auth_mode auth, struct backup_files *own);
 /* Frees space for the backup `order`, after backup_directory_add has returned ERR_NO_SPACE. Removes
  * backups from the directory and from *own: the least important first (enum backup_rank), and among
  * equally important ones the oldest first. It removes as many as needed, or none if it cannot free
  * enough space. It always keeps the newest valid backup, and the newest valid backup with keys.
- * Returns the number of removed files. */
+ * For an extra backup, it keeps all scheduled ones. Returns the number of removed files. */
 size_t backup_directory_free_space(const struct backup_directory *f, const struct backup_order *order,
                                    const struct backup_retention *rules, struct backup_files *own);
 

@@ -1,6 +1,7 @@
 #include "store/backup_retention.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 
@@ -43,15 +44,27 @@ static uint64_t week_of(const struct backup_file *file)
     return (day_of(file) + 3) / 7;
 }
 
-static void keep_recent(const struct backup_files *files, uint64_t count, enum backup_rank *ranks)
+/* The files that one application of the rules counts. */
+enum scope { SCOPE_ALL, SCOPE_SCHEDULED };
+
+static bool is_in(enum scope scope, const struct backup_file *file)
 {
-    const bool is_emptied = files->count > 0 && files->all[files->count - 1].name.keys == 0;
+    return scope == SCOPE_ALL || !file->is_extra;
+}
+
+static void keep_recent(const struct backup_files *files, enum scope scope, uint64_t count, enum backup_rank *ranks)
+{
+    const struct backup_name *newest = NULL;
 
     for (size_t i = files->count; i-- > 0;) {
-        if (is_emptied && files->all[i].name.keys > 0) {
-            ranks[i] = BACKUP_RECENT;
+        if (!is_in(scope, &files->all[i]))
+            continue;
+        if (newest == NULL)
+            newest = &files->all[i].name;
+        if (newest->keys == 0 && files->all[i].name.keys > 0) {
+            ranks[i] = MAX(ranks[i], BACKUP_RECENT);
         } else if (count > 0) {
-            ranks[i] = BACKUP_RECENT;
+            ranks[i] = MAX(ranks[i], BACKUP_RECENT);
             count--;
         }
     }
@@ -77,8 +90,9 @@ static void keep_idle_state(const struct backup_files *files, size_t first, cons
 
 /* The last periods are those of the newest data, not those with the latest dates. So a wrong date
  * takes one slot, however often it recurs, and expires like any other. */
-static void keep_first_of_periods(const struct backup_files *files, uint64_t (*period_of)(const struct backup_file *),
-                                  uint64_t count, const struct backup_retention *rules, enum backup_rank *ranks)
+static void keep_first_of_periods(const struct backup_files *files, enum scope scope,
+                                  uint64_t (*period_of)(const struct backup_file *), uint64_t count,
+                                  const struct backup_retention *rules, enum backup_rank *ranks)
 {
     size_t *firsts = xcalloc(files->count + 1, sizeof *firsts);
     size_t used = 0;
@@ -86,7 +100,7 @@ static void keep_first_of_periods(const struct backup_files *files, uint64_t (*p
     for (size_t i = files->count; i-- > 0;) {
         size_t slot = 0;
 
-        if (files->all[i].name.keys == 0)
+        if (!is_in(scope, &files->all[i]) || files->all[i].name.keys == 0)
             continue;
         while (slot < used && period_of(&files->all[firsts[slot]]) != period_of(&files->all[i]))
             slot++;
@@ -114,9 +128,14 @@ enum backup_rank *backup_retention_rank(const struct backup_files *files, const 
     enum backup_rank *ranks = xcalloc(files->count + 1, sizeof *ranks);
 
     CHECK(rules->recent > 0);
-    keep_recent(&counted, rules->recent, ranks);
-    keep_first_of_periods(&counted, day_of, rules->days, rules, ranks);
-    keep_first_of_periods(&counted, week_of, rules->weeks, rules, ranks);
+    for (enum scope scope = SCOPE_ALL; scope <= SCOPE_SCHEDULED; scope++) {
+        keep_recent(&counted, scope, rules->recent, ranks);
+        keep_first_of_periods(&counted, scope, day_of, rules->days, rules, ranks);
+        keep_first_of_periods(&counted, scope, week_of, rules->weeks, rules, ranks);
+    }
+    for (size_t i = 0; i < counted.count; i++)
+        if (files->all[i].is_extra)
+            ranks[i] = MIN(ranks[i], BACKUP_EXTRA);
     for (size_t i = counted.count; i < files->count; i++)
         ranks[i] = BACKUP_RECENT;
     for (size_t i = 0; i < files->count; i++)

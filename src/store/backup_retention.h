@@ -1,7 +1,11 @@
 /* backup_retention.h -- decides which of a member's scheduled backups are kept.
  *
  * The rules use only the names of the files, and never the current time. So no backup expires
- * because a clock jumps, or because the member was down or idle. */
+ * because a clock jumps, or because the member was down or idle.
+ *
+ * A backup is extra if the schedule did not need it: it was written early, or is another copy of an
+ * unchanged store. The rules are applied to all backups, and again to those that are not extra. So
+ * an extra backup expires like any other, but displaces no scheduled one. */
 #ifndef STORE_BACKUP_RETENTION_H
 #define STORE_BACKUP_RETENTION_H
 
@@ -25,6 +29,7 @@ struct backup_retention {
 /* How important a backup is. On a full disk, backups are removed in this order. */
 enum backup_rank {
     BACKUP_EXPIRED,
+    BACKUP_EXTRA,
     BACKUP_RECENT,
     /* The first backup of a day or week. The last backup before an idle period also has this rank
      * if such a backup follows the period. It shows the data during that period, in which no

@@ -35,6 +35,7 @@ bool backup_name_parse(const char *text, struct backup_name *out);
 struct backup_file {
     struct backup_name name;
     uint64_t size;
+    bool is_extra; /* store/backup_retention.h; known only to the member that has the file */
 };
 struct backup_files {
     struct backup_file *all; /* the caller frees this array */

@@ -21,14 +21,14 @@ static void begin(void)
     serial = 0;
 }
 
-static void add(struct backup_name name)
+static void add_file(struct backup_file file)
 {
     size_t left = 0;
 
-    name.serial = ++serial;
-    name.revision = ++rules.revision;
+    file.name.serial = ++serial;
+    file.name.revision = ++rules.revision;
     ck_assert_uint_lt(files.count, countof(all));
-    all[files.count++].name = name;
+    all[files.count++] = file;
     backup_retention_sort(&files);
     enum backup_rank *ranks = backup_retention_rank(&files, &rules);
     for (size_t i = 0; i < files.count; i++)
@@ -36,6 +36,16 @@ static void add(struct backup_name name)
             all[left++] = all[i];
     files.count = left;
     free(ranks);
+}
+
+static void add(struct backup_name name)
+{
+    add_file((struct backup_file){.name = name});
+}
+
+static void add_extra(uint64_t time_ms)
+{
+    add_file((struct backup_file){.name = {.time_ms = time_ms, .keys = 1}, .is_extra = true});
 }
 
 static void add_hourly(uint64_t begin_ms, uint64_t end_ms)
@@ -140,6 +150,41 @@ START_TEST(backups_above_the_store_stay_and_do_not_count)
 }
 END_TEST
 
+START_TEST(extra_backups_displace_no_scheduled_ones_and_expire)
+{
+    static const uint64_t gaps[] = {1000, 7 * DAY};
+
+    for (size_t i = 0; i < countof(gaps); i++) {
+        const uint64_t last_ms = MONDAY + 70 * DAY + 200 * gaps[i];
+
+        begin();
+        add_hourly(MONDAY, MONDAY + 70 * DAY);
+        const size_t scheduled = files.count;
+        for (uint64_t time_ms = MONDAY + 70 * DAY; time_ms <= last_ms; time_ms += gaps[i])
+            add_extra(time_ms);
+        for (size_t n = 0; n < scheduled; n++)
+            ck_assert(!all[n].is_extra);
+        ck_assert(has(last_ms));
+        ck_assert_uint_le(files.count, scheduled + 24 + 1);
+        add_hourly(last_ms + HOUR, last_ms + 35 * DAY);
+        for (size_t n = 0; n < files.count; n++)
+            ck_assert(!all[n].is_extra);
+    }
+}
+END_TEST
+
+START_TEST(an_extra_backup_ends_no_protection_of_an_emptied_store)
+{
+    begin();
+    rules = (struct backup_retention){.recent = 1};
+    add_hourly(MONDAY, MONDAY + HOUR);
+    add((struct backup_name){.time_ms = MONDAY + HOUR});
+    add_extra(MONDAY + HOUR + 1000);
+    ck_assert(has(MONDAY));
+}
+END_TEST
+
 TEST_MAIN("backup_retention", keeps_hours_days_and_weeks, the_state_of_an_idle_cluster_outlasts_a_deletion,
           a_wrong_date_takes_one_slot_and_expires, empty_backups_displace_none_with_keys,
-          old_files_with_high_serials_expire_first, backups_above_the_store_stay_and_do_not_count)
+          old_files_with_high_serials_expire_first, backups_above_the_store_stay_and_do_not_count,
+          extra_backups_displace_no_scheduled_ones_and_expire, an_extra_backup_ends_no_protection_of_an_emptied_store)

@@ -28,14 +28,24 @@ void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t a
 {
     b->made = (struct backup_age){.ms = age_ms, .as_of = now};
     b->checked = b->made;
+}
+
+void backup_schedule_resume_interval(struct backup_schedule *b, raft_time now, uint64_t age_ms)
+{
     b->owed_from = now + b->every_ms - MIN(age_ms, b->every_ms);
     b->writing.next_at = b->owed_from;
+}
+
+bool backup_schedule_is_due(const struct backup_schedule *b, raft_time now)
+{
+    return now >= b->owed_from;
 }
 
 void backup_schedule_met(struct backup_schedule *b, raft_time began)
 {
     b->checked = (struct backup_age){.as_of = began};
-    b->owed_from = began + b->every_ms;
+    if (backup_schedule_is_due(b, began))
+        b->owed_from = began + b->every_ms;
     b->writing.next_at = b->owed_from;
 }
 

@@ -32,7 +32,7 @@ struct backup_attempts {
 /* The schedule, which the backup task updates. All fields are 0 if -backup-dir is not set. */
 struct backup_schedule {
     raft_time every_ms;
-    /* When the next backup is or was due. Failed attempts do not move this time. */
+    /* When the next backup is or was due. Failed attempts and extra backups do not move it. */
     raft_time owed_from;
     struct backup_attempts writing, sending;
     raft_time review_at; /* when the task next checks whether the uploads need a new backup */
@@ -55,9 +55,12 @@ struct backup_schedule {
 };
 
 void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms, uint64_t random);
-/* Resumes the schedule after startup. `age_ms` is the age of the newest file. */
+/* Resumes the status after startup. `age_ms` is the age of the newest file. */
 void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t age_ms);
-/* Records that the scheduled backup is no longer due, because the newest file is up to date.
+/* Resumes the schedule. `age_ms` is the age of the newest file that is not an extra backup. */
+void backup_schedule_resume_interval(struct backup_schedule *b, raft_time now, uint64_t age_ms);
+bool backup_schedule_is_due(const struct backup_schedule *b, raft_time now);
+/* Records that the newest file is up to date. If a backup was due, the next interval begins.
  * `began` is the time at which the store had the same content as that file. */
 void backup_schedule_met(struct backup_schedule *b, raft_time began);
 void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts);

@@ -32,13 +32,14 @@ struct backup_task_job {
     bool has_resumed;
     uint64_t last_serial; /* the highest that was seen */
     struct backup_retention retention;
-    raft_time may_make_room_at;
+    raft_time may_make_room_at, may_make_extra_room_at;
     struct backup_uploader uploader;
     raft_index empty_at; /* the last index at which a review has found the store empty */
 
     enum backup_task_step step;
     struct backup_clocks began;
     bool is_requested; /* the step serves the active request of the schedule */
+    bool is_due;       /* the interval has passed */
     raft_index applied;
     bool has_users;             /* as of `applied` */
     bool has_first_data;        /* the review has found data, and all backups are empty */
@@ -107,6 +108,7 @@ static void backup_task_take(struct shared *s, raft_time now, void *job)
     j->is_requested = j->step == BACKUP_TASK_WRITE && backup_schedule_has_request(&s->backups);
     if (j->is_requested)
         backup_schedule_begin_request(&s->backups);
+    j->is_due = backup_schedule_is_due(&s->backups, now);
     j->applied = s->store.applied;
     j->has_users = auth_metadata_is_used(&s->store.metadata.auth);
     j->retention.requested = s->backups.active.name.serial;
@@ -117,13 +119,28 @@ static void backup_task_take(struct shared *s, raft_time now, void *job)
 /* ---- work ---- */
 
 /* NULL: there is none. */
-static const struct backup_name *newest_of(const struct backup_task_job *j)
+static struct backup_file *newest_file_of(const struct backup_task_job *j)
 {
     const size_t end = backup_retention_end(&j->own, j->retention.revision);
 
     if (j->own.count == 0)
         return NULL;
-    return &j->own.all[(end > 0 ? end : j->own.count) - 1].name;
+    return &j->own.all[(end > 0 ? end : j->own.count) - 1];
+}
+
+static const struct backup_name *newest_of(const struct backup_task_job *j)
+{
+    const struct backup_file *newest = newest_file_of(j);
+
+    return newest != NULL ? &newest->name : NULL;
+}
+
+static const struct backup_name *newest_scheduled_of(const struct backup_task_job *j)
+{
+    for (size_t i = backup_retention_end(&j->own, j->retention.revision); i-- > 0;)
+        if (!j->own.all[i].is_extra)
+            return &j->own.all[i].name;
+    return NULL;
 }
 
 /* The oldest with keys, or else the newest. */
@@ -180,17 +197,30 @@ static void review(struct backup_task_job *j)
  * the retries must not use up the backups. */
 static bool make_room(struct backup_task_job *j, const struct backup_order *order)
 {
+    raft_time *allowed_at = order->is_extra ? &j->may_make_extra_room_at : &j->may_make_room_at;
     size_t removed = 0;
 
-    if (j->began.now < j->may_make_room_at)
+    if (j->began.now < *allowed_at)
         return false;
     removed = backup_directory_free_space(&j->directory, order, &j->retention, &j->own);
     if (removed == 0)
         return false;
-    j->may_make_room_at = j->began.now + j->c.options->backup_every_ms;
+    *allowed_at = j->began.now + j->c.options->backup_every_ms;
     log_warn("backups removed early, since the disk of -backup-dir is full: removed=%zu left=%zu", removed,
              j->own.count);
     return true;
+}
+
+static bool has_current_content(const struct backup_task_job *j, const struct backup_name *name)
+{
+    if (name == NULL)
+        return false;
+    return backup_directory_is_current(&j->directory, name, j->c.kv, auth_mode_of_options(j->c.options));
+}
+
+static bool is_owed_to_schedule(const struct backup_task_job *j)
+{
+    return j->is_due && !has_current_content(j, newest_scheduled_of(j));
 }
 
 static enum err add_backup(struct backup_task_job *j)
@@ -203,6 +233,7 @@ static enum err add_backup(struct backup_task_job *j)
         .to_grow = o->log_max_size + o->history_size,
         .serial = j->last_serial + 1,
         .wall_ms = j->began.wall_ms,
+        .is_extra = !is_owed_to_schedule(j),
     };
     struct backup_name name;
     enum err err = backup_directory_add(&j->directory, &order, &name, &j->why);
@@ -231,7 +262,7 @@ static bool needs_backup(const struct backup_task_job *j)
     /* An old directory was copied back, and its saved number would mark this backup as uploaded. */
     if (backup_uploader_has_command(&j->uploader) && newest->serial < j->uploader.queue.sent)
         return true;
-    return !backup_directory_is_current(&j->directory, newest, j->c.kv, auth_mode_of_options(j->c.options));
+    return !has_current_content(j, newest);
 }
 
 static enum err write_if_needed(struct backup_task_job *j)
@@ -251,6 +282,8 @@ static enum err write_if_needed(struct backup_task_job *j)
     const bool is_forced = j->is_requested || j->uploader.needs_new_file;
     if (is_forced || needs_backup(j))
         err = add_backup(j);
+    else if (newest_file_of(j)->is_extra && is_owed_to_schedule(j))
+        err = backup_directory_promote(&j->directory, newest_file_of(j), &j->why);
     if (err != 0)
         return err;
     j->is_current = true;
@@ -329,7 +362,11 @@ static const char *remedy_for(enum err err)
 
 static void note_failure(struct shared *s, raft_time now, const struct backup_task_job *j)
 {
-    backup_schedule_failed(&s->backups, now, &s->backups.writing);
+    struct backup_schedule *b = &s->backups;
+
+    backup_schedule_failed(b, now, &b->writing);
+    if (!backup_schedule_is_due(b, now)) /* an extra backup must not delay the schedule */
+        b->writing.next_at = MIN(b->writing.next_at, b->owed_from);
     conditions_raise(&s->conditions, CONDITION_BACKUP_FAILS, "%.300s; %s", j->why.text, remedy_for(j->err));
     log_warn("a scheduled backup has failed: error=\"%s\"", j->why.text);
 }
@@ -342,7 +379,7 @@ static void note_success(struct shared *s)
 
 static void backup_task_resumed(struct shared *s, raft_time now, struct backup_task_job *j)
 {
-    const struct backup_name *newest = newest_of(j);
+    const struct backup_name *newest = newest_of(j), *scheduled = newest_scheduled_of(j);
     const uint64_t wall_ms = roundup(j->began.wall_ms, 1000); /* as in names */
 
     if (j->err != 0) {
@@ -357,6 +394,8 @@ static void backup_task_resumed(struct shared *s, raft_time now, struct backup_t
     /* A file from the future tells nothing: one of the two clocks was wrong. */
     if (newest != NULL && newest->time_ms <= wall_ms)
         backup_schedule_resume(&s->backups, now, wall_ms - newest->time_ms);
+    if (scheduled != NULL && scheduled->time_ms <= wall_ms)
+        backup_schedule_resume_interval(&s->backups, now, wall_ms - scheduled->time_ms);
 }
 
 static void backup_task_wrote(struct shared *s, raft_time now, const struct backup_task_job *j)

@@ -136,6 +136,10 @@ printf broken | dd of="$directory/$(files '-n4-*')" bs=1 seek=2000000 conv=notru
 truncate -s 3M small/other
 eventually "with room for two, the newest valid one stays" 10 has_serials 3 5
 stop 1
+with_clock start_saving 1 -backup-every 1h
+RAFTCTL_SERVERS=$(at 1) gives 3 'no space for a backup' backup -now
+check "no scheduled backup makes room for an extra one" has_serials 3 5
+stop 1
 
 mkdir sizeless
 mount -t ramfs raftd-sizeless sizeless || abort "a file system without a size is mounted"

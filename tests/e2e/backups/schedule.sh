@@ -144,6 +144,44 @@ for option in -backup-keep-daily -backup-keep-weekly; do
     rm "$directory/$old"
 done
 
+# ---- extra backups ----
+
+request() { # VALUE
+    put 1 h "$1"
+    RAFTCTL_SERVERS=$(at 1) gives 0 'kv1: revision' backup -now
+}
+marks() {
+    find "$directory" -name '.raftd-*.extra' -printf '%f\n' | grep -oP -- '-n\K[0-9]+(?=-r)' | sort -n | xargs
+}
+
+rm -r "$directory"
+start_saving 1 -backup-keep 2
+eventually "there is a scheduled backup" 10 has 1:5
+put 1 h second && eventually "and a second one" 10 has "1:5 2:5"
+for round in 1 2; do
+    stop 1
+    start_saving 1 -backup-keep 2 -backup-every 1h
+    for value in a b c; do request $round$value; done
+done
+equals "requests displace only each other, also after a restart" "1:5 2:5 7:5 8:5" "$(summary)"
+equals "and no mark outlasts its backup" "7 8" "$(marks)"
+stop 1
+start_saving 1 -backup-keep 2
+eventually "the last one serves as the next scheduled backup" 10 has "2:5 7:5 8:5"
+put 1 h third && eventually "extra backups expire too" 10 has "8:5 9:5"
+stop 1
+
+redate '50 minutes ago'
+echo '1 0' >clock
+with_clock start_saving 1 -backup-keep 2 -backup-every 1h
+request fourth
+put 1 h fifth
+stop 1
+echo '1 900' >clock
+with_clock start_saving 1 -backup-keep 2 -backup-every 1h
+eventually "a request does not delay the schedule" 10 has "9:5 10:5 11:5"
+stop 1
+
 # ---- a cluster that has formed again, under the same name ----
 
 before=$(files)

@@ -97,5 +97,6 @@ eventually "the member has resumed again" 10 status_has 1 '"uploaded":\{'
 check "but only once" requests 10
 set_date 23
 eventually "a running member refreshes too" 10 has_taken 4 5 6 7 8 9 10 11
-eventually "and these copies have taken one place" 10 has "1:0 2:1 11:1"
+# The clock that was far ahead has made number 8 the first scheduled backup with the key.
+eventually "and these copies have taken one place" 10 has "1:0 2:1 8:1 11:1"
 finish
