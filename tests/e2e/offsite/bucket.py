@@ -1,11 +1,12 @@
-"""A bucket with the S3 API's uploads, and the restrictions that MinIO lacks.
+"""A bucket with the S3 API's uploads and downloads, and the restrictions that MinIO lacks.
 
 usage: bucket.py PORT DIRECTORY
 
 It stores objects in DIRECTORY. The file DIRECTORY.rules has the words that apply:
 
     checksum       refuses data without a checksum, as AWS does under Object Lock
-    flip           alters a bit of the data on its way
+    flip           alters a bit of the data on its way, up or down
+    kms            has ETags that are not MD5 sums, as with default encryption by KMS
     put-only       refuses all but s3:PutObject
     no-overwrite   refuses to replace an object
     full           refuses all data
@@ -27,19 +28,27 @@ class Refusal(Exception):
     pass
 
 
+def flip(data):
+    return data[:-1] + bytes([data[-1] ^ 1])
+
+
 class Bucket(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
-    def answer(self, status, text="", etag="", size=None):
+    def answer(self, status, text="", etag="", data=b""):
+        body = text.encode() + data
         self.send_response(status)
-        self.send_header("Content-Length", len(text) if size is None else size)
+        self.send_header("Content-Length", len(body))
         self.send_header("ETag", f'"{etag}"')
         self.send_header("Last-Modified", self.date_time_string())
         self.send_header("x-amz-request-id", REQUEST_ID)
         self.send_header("x-amz-id-2", HOST_ID)
         self.end_headers()
         if self.command != "HEAD":
-            self.wfile.write(text.encode())
+            self.wfile.write(body)
+
+    def etag(self, data):
+        return hashlib.md5(data + b"kms" if "kms" in self.rules else data).hexdigest()
 
     def check_data(self, data):
         checksum = self.headers.get("Content-MD5")
@@ -62,17 +71,24 @@ class Bucket(http.server.BaseHTTPRequestHandler):
         elif self.command == "POST":
             pieces = [piece for _, piece in sorted(parts[file].items())]
             self.store(file, b"".join(pieces))
-            etag = hashlib.md5(b"".join(hashlib.md5(p).digest() for p in pieces)).hexdigest() + f"-{len(pieces)}"
+            etag = self.etag(b"".join(hashlib.md5(p).digest() for p in pieces)) + f"-{len(pieces)}"
             self.answer(200, f"<CompleteMultipartUploadResult><ETag>{etag}</ETag></CompleteMultipartUploadResult>")
         else:
             if "flip" in self.rules:
-                data = data[:-1] + bytes([data[-1] ^ 1])
+                data = flip(data)
             self.check_data(data)
             if "partNumber" in query:
                 parts[file][int(query["partNumber"][0])] = data
             else:
                 self.store(file, data)
-            self.answer(200, etag=hashlib.md5(data).hexdigest())
+            self.answer(200, etag=self.etag(data))
+
+    def list_objects(self, prefix):
+        rows = "".join(f"<Contents><Key>{prefix}{file.name}</Key><Size>{file.stat().st_size}</Size>"
+                       f"<ETag>{self.etag(file.read_bytes())}</ETag>"
+                       "<LastModified>2027-01-01T00:00:00.000Z</LastModified></Contents>"
+                       for file in directory.iterdir())
+        self.answer(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{rows}</ListBucketResult>")
 
     def serve(self):
         self.rules = directory.with_suffix(".rules").read_text().split()
@@ -80,13 +96,17 @@ class Bucket(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         _, _, key = url.path.strip("/").partition("/")
         file = directory / pathlib.Path(key).name
+        query = urllib.parse.parse_qs(url.query, keep_blank_values=True)
         try:
             if key and self.command in ("PUT", "POST"):
-                self.upload(file, urllib.parse.parse_qs(url.query, keep_blank_values=True), data)
-            elif "put-only" in self.rules or self.command != "HEAD":
+                self.upload(file, query, data)
+            elif "put-only" in self.rules or self.command not in ("HEAD", "GET"):
                 raise Refusal(403, "AccessDenied", "Access Denied")
+            elif not key:
+                self.list_objects(query.get("prefix", [""])[0])
             elif file.is_file():
-                self.answer(200, etag=hashlib.md5(file.read_bytes()).hexdigest(), size=file.stat().st_size)
+                data = file.read_bytes()
+                self.answer(200, etag=self.etag(data), data=flip(data) if "flip" in self.rules else data)
             else:
                 self.answer(404)
         except Refusal as refusal:

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# raftd-offsite uploads to restricted buckets, with Debian's rclone and the newest. All run in a
-# network of their own, which has only loopback.
+# raftd-offsite uses restricted and encrypted buckets, with Debian's rclone and the newest. All
+# run in a network of their own, which has only loopback.
 . "$(dirname "$0")/../operations/machines.sh"
 . "$top/tests/e2e/operations/lib.sh"
-PATH=$programs/conda/minio-server/bin:$programs/usr/bin:$PATH
+PATH=$(realpath "$build"):$programs/conda/minio-server/bin:$programs/usr/bin:$PATH
 need_programs ip minio rclone age zstd "$programs/conda/rclone/bin/rclone"
 begin 6
 . "$top/tests/e2e/offsite/lib.sh"
@@ -27,6 +27,7 @@ add_remote() { # NAME ADDRESS [KEY SECRET]
         "secret_access_key = ${4:-}" >>rclone.conf
 }
 add_remote mock "127.0.0.1:$(port 11)" key secret
+echo 'use_multipart_etag = true' >>rclone.conf # as for the provider AWS
 add_remote owner "$endpoint" "$MINIO_ROOT_USER" "$MINIO_ROOT_PASSWORD"
 add_remote mistaken "$endpoint" "$MINIO_ROOT_USER" wrong-secret
 add_remote anonymous "$endpoint"
@@ -83,11 +84,40 @@ try_mock() { # FILE
     check "the message fits a member's report" [ ${#said} -lt 200 ]
 }
 
+try_kms() { # FILE
+    local -x OFFSITE_REMOTE=mock:backups/raftd
+    with_rules kms flip
+    offsite 3 '^raftd-offsite: cannot upload: .*BadDigest' "$1"
+    prints_nothing "with KMS, an altered copy is not stored either" ls mock
+    with_rules kms checksum
+    offsite 0 '^$' "$1"
+    check "and an intact one is" holds "$1" < <(cat "mock/$1.zst.age")
+}
+
+try_download() {
+    local -x OFFSITE_REMOTE=mock:backups/raftd
+    with_rules kms
+    offsite 0 '^$' "$real"
+    offsite 0 '^saved the backup' fetch -identity offsite.key fetched.dump
+    check "the fetched backup is the uploaded one" cmp "$real" fetched.dump
+    offsite 0 'has passed' check -identity offsite.key
+    echo kms flip >mock.rules
+    offsite 3 'cannot decrypt' fetch -identity offsite.key altered.dump
+    check "an altered download is not saved" test ! -e altered.dump
+}
+
 try_minio() { # FILE PREFIX
     OFFSITE_REMOTE=anonymous:locked/$2 offsite 0 '^$' "$1"
     check "MinIO's locked bucket has the copy" holds "$1" < <(rclone cat "owner:locked/$2/$1.zst.age")
     OFFSITE_REMOTE=mistaken:locked/$2 offsite 3 'cannot upload: .*SignatureDoesNotMatch' "$1"
 }
+
+start 1 -backup-dir backups
+RAFTCTL_SERVERS=localhost:$(port 1)
+export RAFTCTL_SERVERS
+eventually "a member has a key" 10 raftctl put a b
+check "and a backup" raftctl backup -now
+real=$(echo backups/*-k1-*.dump)
 
 round=0
 for directory in "$programs/usr/bin" "$programs/conda/rclone/bin"; do
@@ -96,8 +126,10 @@ for directory in "$programs/usr/bin" "$programs/conda/rclone/bin"; do
     echo "# $(rclone version | head -n 1)"
     for file in $small $large; do
         try_mock "$file"
+        try_kms "$file"
         try_minio "$file" $round
     done
+    try_download
 
     with_rules no-overwrite
     echo first >notes
