@@ -13,6 +13,8 @@
 #include "ctl/limits.h"
 
 #define BLANKS " \t\r"
+#define SECTION_ADVICE                                                                                                 \
+    "run \"rclone config show\" without naming a remote, and give a file with the section that the uploads need"
 
 /* ---- the destination ---- */
 
@@ -110,6 +112,19 @@ void remote_read_config(const char *file, struct bytes *out)
             bytes_append_char(out, (char)text.data[i]);
 }
 
+/* "rclone config show REMOTE" prints the first for a password, and "rclone config redacted" the
+ * second for every sensitive value. */
+static void check_setting(const char *file, struct view line)
+{
+    const struct view name = text_trim(text_cut(&line, '='), BLANKS), value = text_trim(line, BLANKS);
+
+    if (name.size == 0 || name.data[0] == '#' || name.data[0] == ';')
+        return;
+    if (view_equal(value, view_of_text("*** ENCRYPTED ***")) || view_equal(value, view_of_text("XXX")))
+        errx(EXIT_LOCAL_ERROR, "rclone has hidden the value of %.*s in %s: " SECTION_ADVICE, (int)name.size,
+             (const char *)name.data, file);
+}
+
 unsigned remote_check_config(const char *remote, const char *file, struct view config)
 {
     const struct view name = name_of(remote);
@@ -120,12 +135,11 @@ unsigned remote_check_config(const char *remote, const char *file, struct view c
         struct view line = text_trim(text_cut(&config, '\n'), BLANKS);
 
         if (text_skip(&line, "RCLONE_ENCRYPT_V"))
-            errx(EXIT_LOCAL_ERROR,
-                 "%s is encrypted, and a service cannot ask for its password: save the output of "
-                 "\"rclone config show\" for this remote, and give that file",
-                 file);
-        if (!text_skip(&line, "["))
+            errx(EXIT_LOCAL_ERROR, "%s is encrypted, and a service cannot ask for its password: " SECTION_ADVICE, file);
+        if (!text_skip(&line, "[")) {
+            check_setting(file, line);
             continue;
+        }
         sections++;
         is_defined = is_defined || view_equal(text_cut(&line, ']'), name);
     }

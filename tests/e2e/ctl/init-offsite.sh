@@ -53,7 +53,17 @@ keeps_files 64 'sandbox hides /var/tmp' /var/tmp/copies
 keeps_files 64 'add -rclone-config FILE.* remote s3$' s3:backups
 keeps_files 64 'given.conf has no section \[S3\]' S3:backups -rclone-config given.conf
 keeps_files 74 'No such file' s3:backups -rclone-config missing.conf
-keeps_files 74 'is encrypted' s3:backups -rclone-config <(printf '# Encrypted\n\nRCLONE_ENCRYPT_V0:\nabc\n')
+keeps_files 74 'is encrypted.*without naming a remote' s3:backups -rclone-config <(printf '# Encrypted\n\nRCLONE_ENCRYPT_V0:\nabc\n')
+printf '[far]\ntype = sftp\npass = %s\n' "$(rclone obscure secret)" >../far.conf
+for command in 'show far' redacted; do
+    # shellcheck disable=SC2086 # words
+    keeps_files 74 'hidden the value of pass.*without naming a remote' far:raftd \
+        -rclone-config <(rclone --config ../far.conf config $command)
+done
+cp -r raftd-cluster shown
+gives 0 Wrote init offsite -dir shown far:raftd -rclone-config <(rclone --config ../far.conf config show)
+equals "the advised command keeps the password" "$(<../far.conf)" "$(<shown/alpha/rclone.conf)"
+rm -r shown
 keeps_files 74 'not UTF-16' s3:backups -rclone-config <(iconv -t UTF-16 given.conf)
 keeps_files 64 'not a loopback address' "${s3[@]}" -archiver localhost
 keeps_files 64 'specify a host name' "${s3[@]}" -archiver 'a;b'
