@@ -124,6 +124,30 @@ cp "intact/${bases[0]##*/}" bucket/20200101T000000Z-c7-r0000000000000900-r000000
 offsite 3 'no other base' fetch -identity offsite.key none.dump
 prints_nothing "failures leave no file" find . -maxdepth 1 -name 'none.dump*'
 
+# ---- unencrypted copies ----
+
+afresh
+planted=bucket/raftd-21000101T000000Z-c$cluster-n9-r$((revision + 9))-k3-kv1.dump
+cp blue.dump "$planted"
+offsite 64 'is not encrypted.*-unencrypted use.*-unencrypted ignore' fetch -identity offsite.key none.dump
+offsite 64 'is not encrypted' check -identity offsite.key
+fetches blue '^saved the backup.* by kv1' -unencrypted use
+fetches blue '^saved the backup.*3 keys$' -unencrypted ignore
+mv "$planted" "bucket/raftd-20200101T000000Z-c$cluster-n1-r1-k3-kv1.dump"
+fetches blue '^saved the backup.*3 keys$' # an old one is not needed
+age -d -i offsite.key "$last" | unzstd >"${last%.zst.age}"
+fetches blue '^saved the backup'
+truncate -s -20 "$last"
+offsite 3 'cannot decrypt.*usable files end' fetch -identity offsite.key none.dump
+rm "$last"
+offsite 64 'jsonl is not encrypted' fetch -identity offsite.key none.dump
+offsite 64 'jsonl is not encrypted' fetch -identity offsite.key -period none
+fetches blue '^saved the backup' -unencrypted use
+fetches green '^saved the backup' -unencrypted ignore
+sed -i s/Ymx1ZQ/Ymx1YQ/\;s/blue/blua/ "${last%.zst.age}"
+offsite 1 'jsonl' fetch -identity offsite.key -unencrypted use none.dump
+check "an altered unencrypted copy is not saved" test ! -e none.dump
+
 # ---- the key, and the programs ----
 
 afresh
@@ -200,7 +224,8 @@ OFFSITE_REMOTE='' offsite 0 'has passed' check
 mkdir ./-a:b
 OFFSITE_REMOTE=$dir/bucket/ TMPDIR=-a:b offsite 0 'has passed' check
 read -r _ _ _ _ _ timer < <(named_example offsite-timer "$top/man/raftd-offsite.1")
-PATH=${program%/*}:$PATH RAFTCTL_TIMEOUT=1s prints_nothing "the manual's timer is silent" sh -c "$timer 2>&1"
+timer=${timer/ -dir raftd-cluster/} # which is the default, and then keeps RAFTCTL_SERVERS
+PATH=${program%/*}:$PATH prints_nothing "the manual's timer is silent" sh -c "$timer 2>&1"
 OFFSITE_REMOTE=$dir/intact offsite 64 'give the private key' check
 OFFSITE_REMOTE=/elsewhere RAFTCTL_TIMEOUT=1s offsite 0 '^Periods' list -dir raftd-cluster
 offsite 64 'run raftctl init offsite' list -dir whole
@@ -212,6 +237,8 @@ offsite 0 'age: +3h0m.*same keys now' check -identity offsite.key -max-age 2h
 mv "$scheduled" aside
 seal_scheduled blue.dump '9 days ago'
 offsite 1 'weekly renewal is overdue' check -identity offsite.key -max-age 2h
+offsite 1 'older than 8d' check -identity offsite.key
+offsite 0 'has passed' check -identity offsite.key -max-age 10d
 rm "$scheduled"
 seal_scheduled blue.dump tomorrow
 offsite 1 'time is in the future' check -identity offsite.key -max-age 2h
@@ -229,13 +256,15 @@ chmod +x lying/raftctl
 PATH=$dir/lying:$PATH offsite 1 'differs from the cluster in 1 of its keys, such as "app/colour"' check -identity offsite.key
 
 ctl compact "$(ctl get app/colour -json | grep -oP '"etag":\K\d+')" -yes >/dev/null
-offsite 0 'not compared: the history has been compacted' check -identity offsite.key
+offsite 1 'not compared: the history has been compacted.*add -allow-uncompared' check -identity offsite.key
 lose_disk 1
-RAFTCTL_TIMEOUT=1s offsite 0 'cluster: +not compared' check -identity offsite.key
+RAFTCTL_TIMEOUT=1s offsite 1 'cluster: +not compared' check -identity offsite.key
+RAFTCTL_TIMEOUT=1s offsite 0 'cluster: +not compared' check -identity offsite.key -allow-uncompared
 start 1
 eventually "a new cluster is ready" 10 ctl ready
 offsite 1 'not of the running cluster' check -identity offsite.key
-offsite 0 'running cluster is another one' check -identity offsite.key -cluster "$cluster"
+offsite 1 'running cluster is another one' check -identity offsite.key -cluster "$cluster"
+offsite 0 'running cluster is another one' check -identity offsite.key -cluster "$cluster" -allow-uncompared
 prints_nothing "no plain copy is left" ls -A scratch
 
 is_clean() {

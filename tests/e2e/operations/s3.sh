@@ -103,8 +103,8 @@ mkdir unencrypted
 cp "$directory"/raftd-*.dump unencrypted
 offsite 0 '3  kv1 \(not encrypted\)' list -remote "$dir/unencrypted"
 flip_bit "unencrypted/$(files | tail -n 1)" $(($(stat -c %s today.dump) - 30))
-offsite 3 "is invalid: .*add -scheduled -before $newest\$" fetch -remote "$dir/unencrypted" plain.dump
-offsite 0 ' 2 keys' fetch --remote="$dir/unencrypted" -scheduled -before "$newest" plain.dump
+offsite 3 "is invalid: .*add -scheduled -before $newest\$" fetch -remote "$dir/unencrypted" -unencrypted use plain.dump
+offsite 0 ' 2 keys' fetch --remote="$dir/unencrypted" -unencrypted=use -scheduled -before "$newest" plain.dump
 
 # ---- the archive, and the loss of every machine ----
 
@@ -166,9 +166,9 @@ for day in 2 3; do cp today.dump "drill/raftd-2027010${day}T120000Z-c8-n$day-r90
 rivals='same time.*2027-01-01.* add -cluster 7.*2027-01-02.* add -cluster 8'
 offsite 1 "$rivals" fetch -remote "$dir/drill" drill.dump
 offsite 1 "$rivals" fetch -remote "$dir/drill" -before 2027-01-04T00:00:00Z drill.dump
-offsite 0 'revision 1, .*by production' fetch -remote "$dir/drill" -before 2027-01-02T00:00:00Z drill.dump
-offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -before 6 drill.dump
-offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -cluster 7 drill.dump
+offsite 0 'revision 1, .*by production' fetch -remote "$dir/drill" -unencrypted use -before 2027-01-02T00:00:00Z drill.dump
+offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -unencrypted use -before 6 drill.dump
+offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -unencrypted use -cluster 7 drill.dump
 rm drill/*-drill.dump
 touch drill/20270102T120000Z-c8-r0000000000000902-r0000000000000902-20270102T120000.000Z-k3.dump
 offsite 1 "$rivals" fetch -remote "$dir/drill" -before 2027-01-02T12:00:00.001Z drill.dump
