@@ -2,12 +2,9 @@
  * subcommands of init, it asks no server, and writes all of its files or none. */
 #include <err.h>
 #include <stdcountof.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/check.h"
-#include "base/text.h"
 #include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/init/init_layout.h"
@@ -16,49 +13,6 @@
 #include "ctl/init/init_setup.h"
 #include "ctl/init/init_uploads.h"
 #include "ctl/io/exit_status.h"
-
-/* ---- a cluster whose first host is named offsite ---- */
-
-static bool are_hosts(struct view list)
-{
-    struct machine ignored;
-    struct why why;
-
-    for (struct view word = text_word(&list, SETUP_SEPARATORS); word.size > 0;
-         word = text_word(&list, SETUP_SEPARATORS))
-        if (machine_parse(word, &ignored, &why) != 0)
-            return false;
-    return true;
-}
-
-/* Release 0.8.0 accepted such a command only if the directory did not exist, which init offsite
- * requires. */
-static bool means_new_cluster(const struct arguments *args)
-{
-    struct stat ignored;
-
-    if (args->rclone_config != NULL || args->archive_host != NULL)
-        return false;
-    for (int i = 0; i < args->operand_count; i++)
-        if (!are_hosts(view_of_text(args->operands[i])))
-            return false;
-    return lstat(args->dir != NULL ? args->dir : LAYOUT_DEFAULT_DIR, &ignored) != 0;
-}
-
-static int run_init_with_host(struct ctl *ctl)
-{
-    static char host[] = "offsite";
-    struct arguments *args = &ctl->args;
-    char **operands = xcalloc((size_t)args->operand_count + 2, sizeof *operands);
-
-    warnx("there is no cluster directory yet, so \"offsite\" is taken as the name of a host");
-    operands[0] = host;
-    memcpy(operands + 1, args->operands, (size_t)args->operand_count * sizeof *operands);
-    free(args->operands);
-    args->operands = operands;
-    args->operand_count++;
-    return run_init(ctl);
-}
 
 /* ---- the top directory ---- */
 
@@ -253,8 +207,6 @@ static int set_up_uploads(const struct arguments *args)
 
 int run_init_offsite(struct ctl *ctl)
 {
-    if (means_new_cluster(&ctl->args))
-        return run_init_with_host(ctl);
     check_arguments(&ctl->args);
     return set_up_uploads(&ctl->args);
 }

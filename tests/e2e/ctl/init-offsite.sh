@@ -33,9 +33,9 @@ option() { # FILE NAME
 printf '\357\273\277[s3]\r\ntype = s3\r\n' >given.conf
 s3=(s3:backups/raftd -rclone-config given.conf)
 
-# ---- commands of release 0.8.0 ----
+# ---- names that init offsite uses ----
 
-gives 0 'taken as the name of a host.*for h in offsite recipients beta; do' init offsite recipients,beta:4002 -ali kv -dir old
+gives 0 'for h in offsite recipients beta; do' init offsite,recipients,beta:4002 -alias kv -dir old
 gives 0 Wrote init client -dir old offsite.remote read
 gives 0 Wrote init add -dir old gamma
 keeps_files 74 'old/offsite.remote is a directory' -dir old "${s3[@]}"
@@ -44,6 +44,7 @@ rm -r old
 # ---- refusals ----
 
 keeps_files 74 'specify the directory that raftctl init created' s3:backups
+keeps_files 64 'specify one remote' beta gamma
 ctl init alpha beta >/dev/null
 keeps_files 64 'specify one remote'
 for remote in backups ./a:b :s3; do keeps_files 64 'must be NAME:PATH' $remote; done
