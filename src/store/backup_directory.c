@@ -31,9 +31,8 @@
 enum err backup_directory_check_path(const char *directory, struct why *why)
 {
     const char *after_scheme = directory + strcspn(directory, ":/");
-    struct stat st;
 
-    if (strncmp(after_scheme, "://", strlen("://")) != 0 || stat(directory, &st) == 0)
+    if (strncmp(after_scheme, "://", strlen("://")) != 0)
         return 0;
     return why_set(why, ERR_INVALID, "-backup-dir is a URL: give a local directory, and upload with -backup-command");
 }

@@ -25,9 +25,7 @@ struct kv_store;
 
 /* ---- the backups of all members ---- */
 
-/* Returns ERR_INVALID if `directory` is a URL instead of a path. The exception is a URL that names
- * an existing local directory: release 0.4.0 treated a URL as a path, and created such
- * directories. */
+/* Returns ERR_INVALID if `directory` is a URL instead of a path. */
 enum err backup_directory_check_path(const char *directory, struct why *why);
 /* Lists the backups that are regular files, sorted by name. A missing directory has none. */
 enum err backup_directory_list(const char *directory, struct backup_files *out, struct why *why);

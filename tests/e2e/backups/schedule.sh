@@ -28,8 +28,6 @@ matches "-check rejects a URL" 'is a URL.*-backup-command.*1$' "$("$raftd" -chec
 start 1 -backup-dir s3://b/c -backup-every 1s
 eventually "a member reports it" 10 status_has 1 'backup_fails[^}]*is a URL'
 check "and creates no directory" [ ! -e s3: ]
-mkdir -p s3:/b/c
-eventually "but uses one that 0.4.0 has created" 10 status_has 1 '"count":1,'
 stop 1
 
 start 1 -backup-dir defaults
