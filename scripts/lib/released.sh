@@ -12,6 +12,8 @@ prepare_released() {
     unpack_release "$tested_release" "$build/$released_tree"
     skip_unknown_fields "$build/$released_tree/tests/e2e/etcd/client.py"
     continue_after_failures "$build/$released_tree/tests/e2e"
+    # raftd and raftctl look for it beside themselves, where it is installed.
+    ln -sf "$top/scripts/offsite/raftd-offsite" "$build/raftd-offsite"
     # api/page.sh compares the console that raftd serves with these files.
     rm -rf "$build/$released_tree/src/console"
     cp -r "$top/src/console" "$build/$released_tree/src/console"

@@ -6,6 +6,7 @@ libbase_a_SOURCES = \
 	src/base/advice.h \
 	src/base/audit_log.c \
 	src/base/audit_log.h \
+	src/base/backoff.h \
 	src/base/backup_command.c \
 	src/base/backup_command.h \
 	src/base/budget.c \
@@ -75,6 +76,8 @@ libbase_a_SOURCES = \
 	src/base/unicode.h \
 	src/base/upload_destination.c \
 	src/base/upload_destination.h \
+	src/base/upload_retries.c \
+	src/base/upload_retries.h \
 	src/base/yaml_syntax.c \
 	src/base/yaml_syntax.h
 if YIELDS

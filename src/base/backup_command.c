@@ -29,9 +29,9 @@ static void set_lifeline(const int ends[2], pid_t group)
 
 /* Returns an errno. The threads of raftd block all signals, and it ignores one: a program would
  * inherit both. */
-static int spawn(const struct backup_command *c, char *file, int output, pid_t *pid)
+static int spawn(const struct backup_command *c, const char *argument, int output, pid_t *pid)
 {
-    char *words[] = {xstrdup(c->program), file, NULL};
+    char *words[] = {xstrdup(c->program), xstrdup(argument), NULL};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     sigset_t none, all;
@@ -52,6 +52,7 @@ static int spawn(const struct backup_command *c, char *file, int output, pid_t *
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attributes);
     free(words[0]);
+    free(words[1]);
     return error;
 }
 
@@ -80,12 +81,18 @@ static void forget(struct backup_command *c)
 enum err backup_command_start(struct backup_command *c, const char *file, struct why *why)
 {
     char path[PATH_MAX]; /* absolute, so that it cannot pass for an option */
+
+    if (realpath(file, path) == NULL)
+        return why_set(why, err_from_errno(errno), "%s cannot be found: %s", file, strerror(errno));
+    return backup_command_start_with(c, path, why);
+}
+
+enum err backup_command_start_with(struct backup_command *c, const char *argument, struct why *why)
+{
     int ends[2] = {-1, -1};
     int error = 0;
 
     CHECK(c->pid == 0);
-    if (realpath(file, path) == NULL)
-        return why_set(why, err_from_errno(errno), "%s cannot be found: %s", file, strerror(errno));
     if (pipe2(ends, O_CLOEXEC) != 0)
         return explain_start(c, errno, why);
     *c = (struct backup_command){.program = c->program,
@@ -94,7 +101,7 @@ enum err backup_command_start(struct backup_command *c, const char *file, struct
                                  .lifeline = {-1, -1},
                                  .output = ends[0]};
     (void)fcntl(c->output, F_SETFL, O_NONBLOCK);
-    error = pipe2(c->lifeline, O_CLOEXEC) == 0 ? spawn(c, path, ends[1], &c->pid) : errno;
+    error = pipe2(c->lifeline, O_CLOEXEC) == 0 ? spawn(c, argument, ends[1], &c->pid) : errno;
     close(ends[1]);
     if (error != 0) {
         forget(c);

@@ -32,6 +32,9 @@ struct backup_command {
 };
 
 enum err backup_command_start(struct backup_command *c, const char *file, struct why *why);
+/* Passes `argument` as it is. An operator's program must get only files, so this is for
+ * raftd-offsite. */
+enum err backup_command_start_with(struct backup_command *c, const char *argument, struct why *why);
 /* Polls a running command. Returns ERR_AGAIN if it is still running, 0 if it has succeeded, and
  * another error if it has failed. */
 enum err backup_command_poll(struct backup_command *c, struct why *why);

@@ -158,6 +158,11 @@ constexpr unsigned BUDGET_WORK_PER_CHECK = 256 << 10;
  * clock rate of some processors; on a Xeon it slowed lists of small values by up to a tenth. */
 constexpr unsigned CHECKSUM_DISPATCH_MIN = 1024;
 
+/* ---- backoff.h ---- */
+
+/* The first delay. Each further one doubles it, up to the caller's maximum. */
+constexpr uint64_t BACKOFF_MIN_MS = 5000;
+
 /* ---- the program that uploads backups (backup_command.h) ---- */
 
 /* Maximum time for which a shutdown waits for the killed -backup-command to exit. */
@@ -175,13 +180,13 @@ constexpr uint64_t UPLOAD_REFRESH_MS = 7 * 24 * 60 * 60 * 1000;
 
 /* ---- the destination of uploads (upload_destination.h) ---- */
 
-/* Number of bytes that are read from the recipients file and from rclone's configuration. A change
- * beyond them is not noticed. */
-constexpr size_t UPLOAD_SETTINGS_BYTES_MAX = 256 << 10;
-/* Maximum number of rclone remotes that are followed when each wraps the next. It ends a cycle. */
-constexpr unsigned UPLOAD_REMOTE_DEPTH_MAX = 4;
-/* Maximum size of a remote's name, in bytes, with the NUL. A longer one's variables are ignored. */
-constexpr size_t UPLOAD_REMOTE_NAME_SIZE = 128;
+/* Time from the modification of a file of settings until raftd-offsite is asked for its
+ * destination. The uploads wait meanwhile. */
+constexpr uint64_t UPLOAD_SETTLE_MS = 2000;
+/* Time after which that question is killed, and the uploads go on without an answer. */
+constexpr uint64_t UPLOAD_QUESTION_MS = 60000;
+/* Maximum delay before a failed question is repeated. */
+constexpr uint64_t UPLOAD_QUESTION_RETRY_MAX_MS = 10 * 60 * 1000;
 
 /* ---- the check of YAML (yaml_syntax.h) ---- */
 

@@ -1,29 +1,18 @@
-/* The fingerprint is a sum of checksums, so the order of keys and settings does not count. */
 #include "base/upload_destination.h"
 
-#include <fcntl.h>
-#include <stdcountof.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
-#include "base/check.h"
 #include "base/checksum.h"
+#include "base/clock.h"
 #include "base/limits.h"
 #include "base/text.h"
 
-static const char blanks[] = " \t\r";
-
-struct setting {
-    struct view name, value;
-};
-
-static uint64_t sum_of_pair(struct view first, struct view second)
-{
-    return checksum(second.data, second.size, checksum(first.data, first.size, 0));
-}
+static const char offsite[] = "raftd-offsite";
 
 static const char *variable_or(const char *name, const char *otherwise)
 {
@@ -32,147 +21,122 @@ static const char *variable_or(const char *name, const char *otherwise)
     return value != NULL && value[0] != '\0' ? value : otherwise;
 }
 
-/* Reads the beginning of a file into `buffer`, which has UPLOAD_SETTINGS_BYTES_MAX bytes. Opening a
- * FIFO would disturb its writer, and O_NONBLOCK covers one that appears after the check. */
-static struct view load(const char *path, uint8_t *buffer)
+/* ---- the program to ask ---- */
+
+bool upload_program_is_offsite(const char *program)
 {
-    struct stat status;
-
-    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode))
-        return view_of(buffer, 0);
-
-    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    if (fd < 0)
-        return view_of(buffer, 0);
-
-    const ssize_t size = read(fd, buffer, UPLOAD_SETTINGS_BYTES_MAX);
-    close(fd);
-
-    struct view text = view_of(buffer, size > 0 ? (size_t)size : 0);
-    (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
-    return text;
+    return strcmp(basename(program), offsite) == 0;
 }
 
-/* A key of age is one word. A key of SSH is two words, which a comment may follow. */
-static uint64_t sum_of_keys(struct view rest)
+/* raftd-offsite is installed beside raftd and raftctl. PATH may have another release. */
+static bool find_beside_self(char path[PATH_MAX])
 {
-    uint64_t sum = 0;
+    char self[PATH_MAX];
 
-    while (rest.size > 0) {
-        struct view line = text_cut(&rest, '\n');
-        struct view words = text_cut(&line, '#');
-        const struct view first = text_word(&words, blanks);
-        const struct view second = text_word(&words, blanks);
+    if (realpath("/proc/self/exe", self) == NULL)
+        return false;
+    *strrchr(self, '/') = '\0';
+    return path_join(path, PATH_MAX, self, offsite) == 0 && access(path, X_OK) == 0;
+}
 
-        if (first.size > 0)
-            sum += sum_of_pair(first, second);
+void upload_destination_init(struct upload_destination *d, const char *upload_program)
+{
+    *d = (struct upload_destination){.question = {.program = d->program, .limit_ms = UPLOAD_QUESTION_MS}};
+    if (variable_or("OFFSITE_REMOTE", NULL) == NULL)
+        return;
+    if (upload_program_is_offsite(upload_program))
+        snprintf(d->program, sizeof d->program, "%s", upload_program);
+    else if (!find_beside_self(d->program))
+        snprintf(d->program, sizeof d->program, "%s", offsite);
+    d->is_in_doubt = true;
+}
+
+void upload_destination_clear(struct upload_destination *d)
+{
+    backup_command_stop(&d->question);
+}
+
+/* ---- when to ask ---- */
+
+static uint64_t sum_of_metadata(const char *path, uint64_t seed)
+{
+    struct stat s;
+
+    if (stat(path, &s) != 0 || !S_ISREG(s.st_mode))
+        return seed;
+
+    const uint64_t facts[] = {s.st_ino, (uint64_t)s.st_size, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec};
+    return checksum(facts, sizeof facts, seed);
+}
+
+/* A file that is being rewritten looks like a new destination for a moment, so the question waits,
+ * and one that is already running is void. */
+static void watch_files(struct upload_destination *d)
+{
+    const uint64_t keys = sum_of_metadata(variable_or("OFFSITE_RECIPIENTS", "/etc/raftd/recipients"), 1);
+    const uint64_t files = sum_of_metadata(variable_or("RCLONE_CONFIG", "/etc/raftd/rclone.conf"), keys);
+    const bool is_waiting = d->is_in_doubt && d->question.pid == 0;
+
+    if (files != d->files && !is_waiting) {
+        backup_command_stop(&d->question);
+        d->retry = (struct backoff){.due_ms = clock_now_ms() + UPLOAD_SETTLE_MS};
+        d->is_in_doubt = true;
     }
-    return sum;
+    d->files = files;
 }
 
-static bool is_credential(struct view name)
+/* ---- the question ---- */
+
+/* Returns ERR_AGAIN if there is no new result. */
+static enum err ask(struct upload_destination *d, uint64_t *answer, struct why *why)
 {
-    static const char *const words[] = {"key", "secret", "pass", "token", "credential", "cookie"};
+    const char *line = d->question.line;
+    enum err err = 0;
 
-    for (size_t at = 0; at < name.size; at++) {
-        for (size_t i = 0; i < countof(words); i++) {
-            struct view rest = view_of(name.data + at, name.size - at);
+    if (d->question.pid == 0 && clock_now_ms() < d->retry.due_ms)
+        return ERR_AGAIN;
+    if (d->question.pid == 0)
+        err = backup_command_start_with(&d->question, "destination", why);
+    if (err == 0)
+        err = backup_command_poll(&d->question, why);
+    if (err != 0)
+        return err;
+    if (strlen(line) != 64 || !text_consists_of(line, "0123456789abcdef"))
+        return why_set(why, ERR_MALFORMED, "%.100s has printed no fingerprint", d->program);
+    *answer = MAX(checksum(line, strlen(line), 0), 1);
+    return 0;
+}
 
-            if (text_skip(&rest, words[i]))
-                return true;
-        }
+static enum upload_destination_news adopt(uint64_t *fingerprint, uint64_t answer)
+{
+    if (answer == *fingerprint)
+        return UPLOAD_DESTINATION_NO_NEWS;
+    *fingerprint = answer;
+    return UPLOAD_DESTINATION_NEW;
+}
+
+enum upload_destination_news upload_destination_watch(struct upload_destination *d, uint64_t *fingerprint,
+                                                      struct why *why)
+{
+    uint64_t answer = 0;
+    struct why cause;
+
+    if (d->program[0] == '\0')
+        return adopt(fingerprint, 0);
+    watch_files(d);
+
+    const enum err err = ask(d, &answer, &cause);
+    if (err == ERR_AGAIN)
+        return UPLOAD_DESTINATION_NO_NEWS;
+    d->is_in_doubt = false;
+    if (err == 0) {
+        d->retry = (struct backoff){.due_ms = UINT64_MAX};
+        return adopt(fingerprint, answer);
     }
-    return false;
-}
 
-/* The query of a URL is a credential, as in Azure's sas_url. */
-static uint64_t sum_of_setting(struct setting s)
-{
-    if (s.value.size == 0 || is_credential(s.name))
-        return 0;
-    return sum_of_pair(s.name, text_cut(&s.value, '?'));
-}
-
-static struct setting parse_setting(struct view line)
-{
-    const struct view name = text_cut(&line, '=');
-
-    return (struct setting){.name = text_trim(name, blanks), .value = text_trim(line, blanks)};
-}
-
-/* Sets *inner to the remote that this one wraps, as an alias does, or to an empty view. */
-static uint64_t sum_of_section(struct view rest, struct view section, struct view *inner)
-{
-    bool is_inside = false;
-    uint64_t sum = 0;
-
-    *inner = view_of_text("");
-    while (rest.size > 0) {
-        const struct view line = text_trim(text_cut(&rest, '\n'), blanks);
-
-        if (line.size == 0 || line.data[0] == '#' || line.data[0] == ';')
-            continue;
-        if (line.data[0] == '[') {
-            is_inside = view_equal(text_trim(line, "[]"), section);
-            continue;
-        }
-        if (!is_inside)
-            continue;
-
-        const struct setting setting = parse_setting(line);
-        sum += sum_of_setting(setting);
-        if (text_equals_in_any_case(setting.name, "remote"))
-            *inner = setting.value;
-    }
-    return sum;
-}
-
-/* A variable such as RCLONE_CONFIG_S3_ENDPOINT overrides a setting in the section [s3]. */
-static uint64_t sum_of_variables(struct view section)
-{
-    char name[UPLOAD_REMOTE_NAME_SIZE];
-    uint64_t sum = 0;
-
-    if (text_copy(name, sizeof name, section) != 0)
-        return 0;
-    for (char **variable = environ; *variable != NULL; variable++) {
-        struct view rest = view_of_text(*variable);
-
-        if (text_skip(&rest, "RCLONE_CONFIG_") && text_skip(&rest, name) && text_skip(&rest, "_"))
-            sum += sum_of_setting(parse_setting(rest));
-    }
-    return sum;
-}
-
-/* In "name,option=value:path", the name selects the section. */
-static uint64_t sum_of_remote(struct view configuration, struct view remote)
-{
-    uint64_t sum = 0;
-
-    for (unsigned depth = 0; depth < UPLOAD_REMOTE_DEPTH_MAX && remote.size > 0; depth++) {
-        struct view head = text_cut(&remote, ':');
-        const struct view section = text_cut(&head, ',');
-
-        sum += sum_of_variables(section);
-        sum += sum_of_section(configuration, section, &remote);
-    }
-    return sum;
-}
-
-uint64_t upload_destination(void)
-{
-    struct view remote = view_of_text(variable_or("OFFSITE_REMOTE", ""));
-
-    if (remote.size == 0)
-        return 0;
-    if (remote.size > 1 && remote.data[remote.size - 1] == '/')
-        remote.size--;
-
-    uint8_t *buffer = xmalloc(UPLOAD_SETTINGS_BYTES_MAX);
-    uint64_t sum = checksum(remote.data, remote.size, 0);
-
-    sum += sum_of_keys(load(variable_or("OFFSITE_RECIPIENTS", "/etc/raftd/recipients"), buffer));
-    sum += sum_of_remote(load(variable_or("RCLONE_CONFIG", "/etc/raftd/rclone.conf"), buffer), remote);
-    free(buffer);
-    return sum != 0 ? sum : 1;
+    const bool has_failed_before = d->retry.delay_ms != 0;
+    backoff_extend(&d->retry, UPLOAD_QUESTION_RETRY_MAX_MS);
+    why_printf(why, "a new destination cannot be noticed until this release's raftd-offsite answers: %.300s",
+               cause.text);
+    return has_failed_before ? UPLOAD_DESTINATION_NO_NEWS : UPLOAD_DESTINATION_UNKNOWN;
 }

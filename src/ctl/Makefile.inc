@@ -23,6 +23,7 @@ raftctl_SOURCES = \
 	src/ctl/archive/upload_record.c \
 	src/ctl/archive/upload_record.h \
 	src/ctl/archive/uploads.c \
+	src/ctl/archive/uploads.h \
 	src/ctl/archive_files/archive_name.c \
 	src/ctl/archive_files/archive_name.h \
 	src/ctl/archive_files/archive_open.c \

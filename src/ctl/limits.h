@@ -311,22 +311,16 @@ constexpr uint64_t ARCHIVE_RESCAN_MS = 10 * 60 * 1000;
 constexpr uint64_t ARCHIVE_SILENCE_MAX_MS = CLIENT_RESPONSE_MS;
 /* Delay before the next watch after a failure, and between two base backups. */
 constexpr uint64_t ARCHIVE_RETRY_MS = 1000;
-/* First delay after a failed base backup or upload, and after a base backup that is not the first
- * of its period. Each further one doubles it, up to the three maximums below. */
-constexpr uint64_t ARCHIVE_BACKOFF_MIN_MS = 5000;
+/* Maximum delays (base/backoff.h) after a failed base backup, after a failed upload, and after a
+ * base backup that is not the first of its period. */
 constexpr uint64_t ARCHIVE_BASE_RETRY_MAX_MS = 10 * 60 * 1000;
 constexpr uint64_t ARCHIVE_COMMAND_RETRY_MAX_MS = 60000;
 constexpr uint64_t ARCHIVE_BASE_PAUSE_MAX_MS = 60 * 60 * 1000;
 /* Time after which -command is killed. It equals the default for -backup-command. */
 constexpr uint64_t ARCHIVE_COMMAND_MS = 60 * 60 * 1000;
-/* Time for which -command runs alone, before a file of the other kind may be uploaded beside it. */
-constexpr uint64_t ARCHIVE_OVERLAP_MS = 5000;
 /* Time for which the destination may refuse a file, while it accepts others, before a new base
  * backup makes that file unnecessary for the newest moments. */
 constexpr uint64_t ARCHIVE_HOLE_MS = 60000;
-/* Time for which the destination's settings must differ before they count as new. The uploads wait
- * meanwhile. */
-constexpr uint64_t ARCHIVE_REDIRECT_MS = 2000;
 /* Bytes of archive.uploaded that are read: enough for 5000 refused files. The files that the rest
  * names are uploaded again. */
 constexpr size_t ARCHIVE_UPLOADED_BYTES_MAX = 1 << 20;

@@ -1,4 +1,5 @@
-/* Which changes to the settings of raftd-offsite make a new destination. */
+/* When raftd-offsite is asked for its destination, and what its answers mean. A script stands in
+ * for it. tests/e2e/offsite/destination.sh has the settings that make a new destination. */
 #include <limits.h>
 #include <stdcountof.h>
 #include <stdio.h>
@@ -7,108 +8,143 @@
 #include <unistd.h>
 
 #include "../suite.h"
+#include "base/clock.h"
 #include "base/upload_destination.h"
 
-#define KEYS  "age1one\nssh-ed25519 AAAA ann@laptop\n"
-#define ALIAS "[far]\ntype = alias\nremote = s3:backups\n"
-#define S3    "[s3]\ntype = s3\nendpoint = https://one\n"
+#define ANSWERS "[ \"$*\" = destination ] && sha256sum <keys | head -c 64"
 
-/* NULL stands for the original setting. */
-static const struct row {
-    bool is_same;
-    const char *remote, *keys, *configuration;
-    const char *variable; /* is set as well */
-} rows[] = {
-    {.is_same = true},
-    {.is_same = true, .remote = "far:raftd/"},
-    {.is_same = false, .remote = "far:other"},
-    {.is_same = true, .keys = "# ours\r\n\r\nssh-ed25519 AAAA ann@desk\r\n  age1one"},
-    {.is_same = false, .keys = "age1two\nssh-ed25519 AAAA ann@laptop\n"},
-    {.is_same = false, .keys = "age1one\nssh-ed25519 BBBB ann@laptop\n"},
-    {.is_same = false, .keys = KEYS "age1two\n"},
-    {.is_same = false, .keys = "age1one\n"},
-    {.is_same = true, .configuration = "[s3]\r\n; a=b\r\nendpoint=https://one\r\n# c=d\r\ntype=s3\r\n\r\n" ALIAS},
-    {.is_same = true, .configuration = ALIAS S3 "access_key_id = a\nsecret_access_key = b\npass = c\ntoken = d\n"},
-    {.is_same = true, .configuration = ALIAS S3 "region =\n"},
-    {.is_same = true, .configuration = ALIAS S3 "[unrelated]\nendpoint = https://two\n"},
-    {.is_same = true, .configuration = ALIAS "[s3]\ntype = s3\nendpoint = https://one?sig=2\n"},
-    {.is_same = false, .configuration = ALIAS "[s3]\ntype = s3\nendpoint = https://two\n"},
-    {.is_same = false, .configuration = ALIAS S3 "region = north\n"},
-    {.is_same = false, .configuration = "[far]\ntype = alias\nremote = s3:others\n" S3},
-    {.is_same = false, .configuration = "[far]\ntype = alias\nremote = far:loop\n" S3},
-    {.is_same = false, .variable = "RCLONE_CONFIG_S3_ENDPOINT"},
-    {.is_same = true, .variable = "RCLONE_CONFIG_S3_SECRET_ACCESS_KEY"},
-    {.is_same = true, .variable = "RCLONE_CONFIG_UNRELATED_ENDPOINT"},
-};
+static char directory[PATH_MAX];
+static struct upload_destination d;
+static uint64_t fingerprint;
 
-/* Creates a file, and names it in a variable. */
-static void provide(const char *variable, const char *text)
+static void provide(const char *name, const char *first, const char *rest)
 {
-    char path[PATH_MAX];
+    FILE *file = fopen(name, "w");
 
-    snprintf(path, sizeof path, "%s/destination.XXXXXX", scratch_directory());
-
-    const int fd = mkstemp(path);
-    ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
-    close(fd);
-    setenv(variable, path, 1);
+    ck_assert(file != NULL);
+    fprintf(file, "%s\n%s\n", first, rest);
+    ck_assert_int_eq(fclose(file), 0);
+    ck_assert_int_eq(chmod(name, 0700), 0);
 }
 
-static void withdraw(const char *variable)
+static void begin(const char *script, const char *upload_program)
 {
-    const char *path = getenv(variable);
+    char path[2 * PATH_MAX];
 
-    ck_assert(path != NULL && unlink(path) == 0);
+    snprintf(directory, sizeof directory, "%s/destination.XXXXXX", scratch_directory());
+    ck_assert(mkdtemp(directory) != NULL && chdir(directory) == 0);
+    snprintf(path, sizeof path, ".:%s", getenv("PATH"));
+    setenv("PATH", path, 1);
+    setenv("OFFSITE_RECIPIENTS", "keys", 1);
+    setenv("RCLONE_CONFIG", "rclone.conf", 1);
+    provide("raftd-offsite", "#!/bin/sh", script);
+    provide("keys", "first", "");
+    fingerprint = 7;
+    upload_destination_init(&d, upload_program);
 }
 
-static uint64_t fingerprint_of(struct row row)
+static void end(void)
 {
-    setenv("OFFSITE_REMOTE", row.remote != NULL ? row.remote : "far:raftd", 1);
-    provide("OFFSITE_RECIPIENTS", row.keys != NULL ? row.keys : KEYS);
-    provide("RCLONE_CONFIG", row.configuration != NULL ? row.configuration : ALIAS S3);
-    if (row.variable != NULL)
-        setenv(row.variable, "value", 1);
-
-    const uint64_t fingerprint = upload_destination();
-    if (row.variable != NULL)
-        unsetenv(row.variable);
-    withdraw("OFFSITE_RECIPIENTS");
-    withdraw("RCLONE_CONFIG");
-    return fingerprint;
+    upload_destination_clear(&d);
+    unlink("raftd-offsite");
+    unlink("keys");
+    unlink("rclone.conf");
+    ck_assert_int_eq(chdir(".."), 0);
+    ck_assert_int_eq(rmdir(strrchr(directory, '/') + 1), 0);
 }
 
-START_TEST(only_the_place_and_the_keys_count)
+static enum upload_destination_news watch(void)
 {
-    const uint64_t original = fingerprint_of((struct row){});
+    struct why why;
 
-    for (size_t i = 0; i < countof(rows); i++) {
-        const uint64_t fingerprint = fingerprint_of(rows[i]);
-
-        ck_assert_uint_ne(fingerprint, 0);
-        ck_assert_msg((fingerprint == original) == rows[i].is_same, "row %zu", i);
-    }
+    return upload_destination_watch(&d, &fingerprint, &why);
 }
-END_TEST
 
-START_TEST(other_commands_have_no_destination)
+/* Ends the delay before the question that is due, and waits for its result. */
+static enum upload_destination_news answer(void)
 {
-    ck_assert_uint_eq(fingerprint_of((struct row){.remote = ""}), 0);
-    unsetenv("OFFSITE_REMOTE");
-    ck_assert_uint_eq(upload_destination(), 0);
-}
-END_TEST
+    enum upload_destination_news news;
 
-START_TEST(a_missing_file_and_a_fifo_count_as_empty)
+    ck_assert_uint_ne(d.retry.due_ms, UINT64_MAX);
+    d.retry.due_ms = 0;
+    for (news = watch(); d.question.pid != 0; news = watch())
+        usleep(1000);
+    ck_assert(!d.is_in_doubt);
+    return news;
+}
+
+static void modify(const char *name, const char *text)
 {
-    const uint64_t empty = fingerprint_of((struct row){.keys = "", .configuration = ""});
-    const char *path = getenv("OFFSITE_RECIPIENTS");
-
-    ck_assert_uint_eq(upload_destination(), empty);
-    ck_assert(path != NULL && mkfifo(path, 0600) == 0);
-    ck_assert_uint_eq(upload_destination(), empty);
-    withdraw("OFFSITE_RECIPIENTS");
+    provide(name, text, "");
+    ck_assert_int_eq(watch(), UPLOAD_DESTINATION_NO_NEWS);
+    ck_assert(d.is_in_doubt);
+    ck_assert_int_eq(d.question.pid, 0);
 }
-END_TEST
 
-TEST_MAIN("upload_destination", only_the_place_and_the_keys_count, other_commands_have_no_destination,
-          a_missing_file_and_a_fifo_count_as_empty)
+START_TEST(only_the_start_and_a_modified_file_cause_a_question)
+{
+    setenv("OFFSITE_REMOTE", "far:raftd", 1);
+    begin(ANSWERS, _i == 0 ? "./raftd-offsite" : "./a-wrapper");
+    ck_assert(d.is_in_doubt);
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_NEW);
+    ck_assert_int_eq(watch(), UPLOAD_DESTINATION_NO_NEWS);
+    ck_assert_uint_eq(d.retry.due_ms, UINT64_MAX);
+
+    modify("rclone.conf", "a new token");
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_NO_NEWS);
+    modify("keys", "");
+    modify("keys", "first");
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_NO_NEWS);
+    modify("keys", "second");
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_NEW);
+    end();
+}
+
+START_TEST(a_modified_file_voids_a_running_question)
+{
+    setenv("OFFSITE_REMOTE", "far:raftd", 1);
+    begin("exec sleep 60", "./raftd-offsite");
+    ck_assert_int_eq(watch(), UPLOAD_DESTINATION_NO_NEWS);
+    ck_assert_int_ne(d.question.pid, 0);
+    modify("keys", "second");
+    end();
+}
+
+static const char *const failures[] = {"exit 64", "true", "echo uploaded", ANSWERS "; exit 3"};
+
+START_TEST(a_failure_is_no_new_destination)
+{
+    setenv("OFFSITE_REMOTE", "far:raftd", 1);
+    begin(failures[_i], "./raftd-offsite");
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_UNKNOWN);
+    ck_assert_uint_gt(d.retry.due_ms, clock_now_ms());
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_NO_NEWS);
+    ck_assert_uint_eq(fingerprint, 7);
+
+    provide("raftd-offsite", "#!/bin/sh", ANSWERS);
+    ck_assert_int_eq(answer(), UPLOAD_DESTINATION_NEW);
+    end();
+}
+
+START_TEST(without_a_remote_nobody_is_asked)
+{
+    setenv("OFFSITE_REMOTE", "", 1);
+    begin(ANSWERS, "./raftd-offsite");
+    ck_assert(!d.is_in_doubt);
+    ck_assert_int_eq(watch(), UPLOAD_DESTINATION_NEW);
+    ck_assert_uint_eq(fingerprint, 0);
+    ck_assert_int_eq(watch(), UPLOAD_DESTINATION_NO_NEWS);
+    ck_assert_int_eq(d.question.pid, 0);
+    end();
+}
+
+int main(void)
+{
+    TCase *all = new_cases("upload_destination");
+
+    tcase_add_loop_test(all, only_the_start_and_a_modified_file_cause_a_question, 0, 2);
+    tcase_add_test(all, a_modified_file_voids_a_running_question);
+    tcase_add_loop_test(all, a_failure_is_no_new_destination, 0, (int)countof(failures));
+    tcase_add_test(all, without_a_remote_nobody_is_asked);
+    return run_cases("upload_destination", all);
+}

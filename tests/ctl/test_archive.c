@@ -265,7 +265,7 @@ static struct upload_queue queue_of(const char *words, const char *states)
         if (states[i] == 'f')
             q.all[i].state = UPLOAD_FORMER;
         if (states[i] == 'r')
-            q.all[i].refused_ms = 1;
+            q.all[i].failures.refused_ms = 1;
     }
     return q;
 }
@@ -300,10 +300,10 @@ START_TEST(a_failed_upload_holds_up_no_other)
     struct bytes tried = {.limit = BYTES_NO_LIMIT};
 
     for (const char *step = order_cases[_i][0]; *step != '\0'; step++) {
-        struct upload *file = upload_queue_next(&q, ARCHIVE_CLOSED, clock_now_ms());
+        struct upload *file = upload_queue_next(&q, clock_now_ms());
 
         if (*step == '.') {
-            q.pause[ARCHIVE_CLOSED].due_ms = q.rotation[ARCHIVE_CLOSED].due_ms = 0;
+            q.retries[UPLOAD_OTHERS].pause.due_ms = q.retries[UPLOAD_OTHERS].rotation.due_ms = 0;
             bytes_append_char(&tried, '.');
             continue;
         }
@@ -314,6 +314,36 @@ START_TEST(a_failed_upload_holds_up_no_other)
             upload_queue_failed(&q, file);
     }
     expect_text(&tried, order_cases[_i][1]);
+    upload_queue_clear(&q);
+}
+
+/* One upload runs at a time, and each takes longer than any pause. The last string has the files
+ * that are tried: "b" for the base backup, and the others by number. */
+static const struct {
+    const char *files, *failing, *tried;
+} lane_cases[] = {
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4", "", "b123"},
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4", "b", "b123bbbb"},
+    {"c1-2@1 c2-3@2 c3-4@3 b4-4@4", "123", "132b1323"},
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4", "b123", "b132b132"},
+};
+
+START_TEST(a_failing_lane_does_not_starve_the_other)
+{
+    struct upload_queue q = queue_of(lane_cases[_i].files, "wwww");
+    struct bytes tried = {.limit = BYTES_NO_LIMIT};
+    struct upload *file = NULL;
+
+    while (tried.size < 8 && (file = upload_queue_next(&q, UINT64_MAX)) != NULL) {
+        const char label = "b123"[file->name.kind == ARCHIVE_BASE ? 0 : file->name.first];
+
+        bytes_append_char(&tried, label);
+        if (strchr(lane_cases[_i].failing, label) != NULL)
+            upload_queue_failed(&q, file);
+        else
+            upload_queue_succeeded(&q, file);
+    }
+    expect_text(&tried, lane_cases[_i].tried);
     upload_queue_clear(&q);
 }
 
@@ -349,28 +379,24 @@ START_TEST(a_new_destination_gets_what_follows_its_base)
 {
     struct upload_queue q = queue_of("b1-1@1 c1-2@2 c2-3@3 b3-3@3 c3-4@4 c4-5@5", "dddwdw");
 
-    upload_queue_redirect(&q, 7);
+    upload_queue_redirect(&q);
     expect_states(&q, "fffwww");
     upload_queue_clear(&q);
 
     q = queue_of("b1-1@1 c1-2@2 c2-4@4", "ddd");
-    upload_queue_redirect(&q, 7);
+    upload_queue_redirect(&q);
     expect_states(&q, "fff");
     add_uploads(&q, "b1-1@1 c1-2@2 c2-4@4 b3-3@3");
     expect_states(&q, "ffww");
     upload_queue_clear(&q);
 }
 
-/* The states that are saved, and those that release 0.8.0 reads. */
-static const char *const record_cases[][2] = {
-    {"wwwwww", "wwwwww"}, {"dddddd", "dddddd"}, {"ddwddd", "ddwdww"},
-    {"wwdddw", "wwwwww"}, {"ffwdfd", "ddwdww"}, {"fffddd", "dddddd"},
-};
+static const char *const record_cases[] = {"wwwwww", "dddddd", "ddwddd", "wwdddw", "ffwdfd", "fffddd"};
 
 START_TEST(a_restart_forgets_no_waiting_file)
 {
     const char *const files = "b1-1@1 c1-2@2 c2-3@3 b3-3@3 c3-4@4 c4-5@5";
-    const char *const saved = record_cases[_i][0];
+    const char *const saved = record_cases[_i];
     struct upload_queue q = queue_of(files, saved);
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
@@ -385,16 +411,24 @@ START_TEST(a_restart_forgets_no_waiting_file)
     }
     expect_states(&q, saved);
     ck_assert_uint_eq(q.destination, UINT64_MAX);
-
-    const uint8_t *end = memmem(text.data, text.size, "destination", strlen("destination"));
-    ck_assert_uint_le((size_t)(end - text.data), UPLOAD_KINDS * sizeof(struct archive_file_name));
-    upload_queue_clear(&q);
-    add_uploads(&q, files);
-    upload_record_apply(&q, view_of(text.data, (size_t)(end - text.data)));
-    expect_states(&q, record_cases[_i][1]);
-    ck_assert_uint_eq(q.destination, 0);
     upload_queue_clear(&q);
     bytes_clear(&text);
+}
+
+START_TEST(the_records_of_earlier_releases_open)
+{
+    struct upload_queue q = queue_of("b1-1@1 c1-2@2 c2-3@3 b3-3@3 c3-4@4", "wwwww");
+    const struct archive_file_name base = archive_name_format(&q.all[0].name);
+    const struct archive_file_name changes = archive_name_format(&q.all[2].name);
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&text, "%s\n%s\n", base.text, changes.text); /* all that 0.8.0 writes */
+    if (_i == 1)
+        bytes_printf(&text, "destination 9\nformer %s %s\n", base.text, base.text);
+    upload_record_apply(&q, view_of(text.data, text.size));
+    expect_states(&q, _i == 1 ? "fwwww" : "dddww");
+    ck_assert_uint_eq(q.destination, _i == 1 ? 9 : 0);
+    upload_queue_clear(&q);
 }
 
 /* ---- the change file ---- */
@@ -555,9 +589,11 @@ int main(void)
     tcase_add_loop_test(all, a_moment_has_a_base_or_neighbours, 0, (int)countof(moment_cases));
     tcase_add_loop_test(all, only_files_that_no_kept_moment_needs_expire, 0, (int)countof(retention_cases));
     tcase_add_loop_test(all, a_failed_upload_holds_up_no_other, 0, (int)countof(order_cases));
+    tcase_add_loop_test(all, a_failing_lane_does_not_starve_the_other, 0, (int)countof(lane_cases));
     tcase_add_loop_test(all, only_files_at_the_destination_count, 0, (int)countof(reach_cases));
     tcase_add_test(all, a_new_destination_gets_what_follows_its_base);
     tcase_add_loop_test(all, a_restart_forgets_no_waiting_file, 0, (int)countof(record_cases));
+    tcase_add_loop_test(all, the_records_of_earlier_releases_open, 0, 2);
     tcase_add_test(all, the_format_is_frozen);
     tcase_add_test(all, a_file_counts_as_far_as_its_last_intact_checkpoint);
     tcase_add_test(all, an_idle_file_does_not_grow);

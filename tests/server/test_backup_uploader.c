@@ -29,13 +29,13 @@ static void fill(struct backup_queue *q, uint64_t empty)
 
 static const struct {
     uint64_t empty, requested, urgent, failing;
-    uint64_t order[FILES + 1], sent;
+    uint64_t order[FILES + 2], sent;
 } queues[] = {
     {.empty = 1, .order = {2, 3, 4}, .sent = 4},
-    {.empty = 1, .failing = 2, .order = {2, 3, 4}, .sent = 0}, /* not the skipped backup */
+    {.empty = 1, .failing = 2, .order = {2, 4, 2, 3}, .sent = 0}, /* not the skipped backup */
     {.empty = 1, .failing = 3, .order = {2, 3, 4}, .sent = 2},
     {.requested = 3, .urgent = 4, .order = {3, 4, 1, 2}, .sent = 4},
-    {.requested = 4, .failing = 4, .order = {4, 1, 2, 3}, .sent = 3},
+    {.requested = 4, .failing = 4, .order = {4, 3, 1, 2}, .sent = 3},
     {.empty = FILES, .urgent = 4, .order = {}, .sent = 0},
     {.empty = FILES, .requested = 3, .order = {3}, .sent = 0}, /* later empty ones stay unsent */
 };
@@ -45,22 +45,40 @@ START_TEST(files_are_tried_in_order_and_sent_names_an_upload)
     for (size_t row = 0; row < countof(queues); row++) {
         struct backup_queue q = {.requested = queues[row].requested, .urgent = queues[row].urgent};
         struct backup_upload *next = NULL;
+        uint64_t due_ms = 0;
 
         fill(&q, queues[row].empty);
         for (const uint64_t *serial = queues[row].order; *serial != 0; serial++) {
-            next = backup_queue_next(&q);
+            next = backup_queue_next(&q, &due_ms);
             ck_assert_msg(next != NULL && next->name.serial == *serial, "row %zu", row);
             if (*serial == queues[row].failing)
-                backup_queue_failed(&q, next);
+                backup_queue_failed(&q, next, HOUR_MS);
             else
                 backup_queue_succeeded(&q, next);
             fill(&q, queues[row].empty);
         }
-        next = backup_queue_next(&q);
+        next = backup_queue_next(&q, &due_ms);
         ck_assert_msg((next != NULL ? next->name.serial : 0) == queues[row].failing, "row %zu", row);
         ck_assert_msg(q.sent == queues[row].sent, "row %zu", row);
         free(q.all);
     }
+}
+END_TEST
+
+START_TEST(only_a_request_passes_the_pause_after_a_failure)
+{
+    struct backup_queue q = {};
+    uint64_t due_ms = 0;
+
+    fill(&q, 0);
+    backup_queue_failed(&q, backup_queue_next(&q, &due_ms), HOUR_MS);
+    ck_assert_uint_eq(backup_queue_next(&q, &due_ms)->name.serial, FILES);
+    ck_assert_uint_eq(due_ms, q.retries.pause.due_ms);
+    ck_assert_uint_eq(q.retries.pause.delay_ms, BACKOFF_MIN_MS);
+    q.requested = 2;
+    ck_assert_uint_eq(backup_queue_next(&q, &due_ms)->name.serial, 2);
+    ck_assert_uint_eq(due_ms, 0);
+    free(q.all);
 }
 END_TEST
 
@@ -157,6 +175,7 @@ START_TEST(a_backup_serves_only_the_requests_that_precede_it)
 }
 END_TEST
 
-TEST_MAIN("backup_uploader", files_are_tried_in_order_and_sent_names_an_upload, either_clock_makes_one_refresh_due,
+TEST_MAIN("backup_uploader", files_are_tried_in_order_and_sent_names_an_upload,
+          only_a_request_passes_the_pause_after_a_failure, either_clock_makes_one_refresh_due,
           a_clock_that_jumps_back_and_forth_causes_one_refresh_per_interval,
           a_backup_serves_only_the_requests_that_precede_it)

@@ -9,12 +9,11 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/backup_command.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "ctl/archive/change_writer.h"
 #include "ctl/archive/retry.h"
-#include "ctl/archive/upload_queue.h"
+#include "ctl/archive/uploads.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/client/client.h"
 
@@ -78,8 +77,6 @@ void change_stream_stop(struct change_stream *s);
 
 /* ---- bases.c: takes a base backup when one is due ---- */
 
-struct uploads;
-
 struct bases {
     struct client *client;
     struct catalogue *catalogue;
@@ -102,45 +99,6 @@ bool bases_collect(struct bases *b);
 /* `newest` is the newest period of the archive, or NULL. */
 void bases_tend(struct bases *b, const struct change_stream *s, const struct period *newest);
 void bases_stop(struct bases *b);
-
-/* ---- uploads.c: passes each closed file to -command ---- */
-
-/* Each kind of file has its own command, so a large base backup does not hold up the changes. */
-struct upload_lane {
-    struct backup_command command;
-    struct archive_name running;
-    struct why problem;
-};
-
-struct uploads {
-    const struct catalogue *catalogue;
-    const char *program; /* NULL: nothing is uploaded, and the queue stays empty */
-    struct upload_queue queue;
-    struct upload_lane lanes[UPLOAD_KINDS];
-    bool has_resumed;     /* archive.uploaded has been read */
-    uint64_t saved_sum;   /* the checksum of that file; 0: unknown */
-    uint64_t redirect_ms; /* when a differing destination counts as new; 0: none differs */
-    bool has_missed_file; /* the catalogue lists a file that was removed before its upload */
-};
-
-void uploads_init(struct uploads *u, const struct catalogue *catalogue, const char *program);
-/* Notices new files and a new destination. The catalogue must have been read. */
-void uploads_update(struct uploads *u);
-void uploads_tend(struct uploads *u);
-bool uploads_is_waiting(const struct uploads *u, const struct archive_name *name);
-/* Returns whether the destination cannot provide the newest moments without a new base backup. */
-bool uploads_need_base(const struct uploads *u);
-struct archive_metrics;
-/* Sets the metrics about uploads. */
-void uploads_describe(const struct uploads *u, struct archive_metrics *m);
-struct upload_progress {
-    struct archive_point newest; /* the newest moment that the uploaded files rebuild, or zeros */
-    uint64_t waiting_revision;   /* the lowest revision at which a waiting file ends, or 0 */
-    bool is_failing;
-};
-/* `newest` is a moment of `cluster`. It copies the catalogue, so do not call it for each chore. */
-struct upload_progress uploads_progress(const struct uploads *u, uint64_t cluster);
-void uploads_stop(struct uploads *u);
 
 /* ---- metrics.c: the metrics file ---- */
 

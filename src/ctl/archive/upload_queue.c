@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "ctl/limits.h"
 
 /* ---- the newest base backup ---- */
@@ -31,7 +30,7 @@ static const struct upload *find_present_base(const struct upload_queue *q)
 
 static bool is_needed_after(const struct archive_name *name, const struct archive_name *base)
 {
-    if (name->kind != ARCHIVE_CLOSED || !archive_name_shares_series(name, base))
+    if (name->kind == ARCHIVE_BASE || !archive_name_shares_series(name, base))
         return false;
     return name->last.revision > base->last.revision && name->last.revision > name->first;
 }
@@ -69,7 +68,7 @@ bool upload_queue_update(struct upload_queue *q, const struct catalogue *c)
             all[count++] = q->all[old++];
             continue;
         }
-        all[count++] = (struct upload){.name = *name, .state = UPLOAD_WAITING};
+        all[count++] = (struct upload){.name = *name, .state = UPLOAD_WAITING, .turn = ++q->turns};
         has_added = true;
     }
     free(q->all);
@@ -101,75 +100,56 @@ struct upload *upload_queue_find(const struct upload_queue *q, const struct arch
 
 /* ---- the order ---- */
 
-/* Of the files that have not failed, the newest is the best probe: a destination that refuses to
- * replace objects may already have thousands of the older ones. */
-static struct upload *longer_untried(struct upload *earlier, struct upload *later)
+struct upload *upload_queue_next_in(const struct upload_queue *q, enum upload_lane lane, uint64_t now_ms)
 {
-    return earlier != NULL && earlier->failure < later->failure ? earlier : later;
-}
+    const struct upload_retries *retries = &q->retries[lane];
+    struct upload *next = NULL;
 
-struct upload *upload_queue_next(const struct upload_queue *q, enum archive_kind kind, uint64_t now_ms)
-{
-    struct upload *oldest = NULL, *probe = NULL, *refused = NULL;
-
-    if (now_ms < q->pause[kind].due_ms)
-        return NULL;
     for (size_t i = 0; i < q->count; i++) {
         struct upload *file = &q->all[i];
 
-        if (file->name.kind != kind || file->state != UPLOAD_WAITING)
+        if (upload_lane_of(file) != lane || file->state != UPLOAD_WAITING)
             continue;
-        if (file->refused_ms != 0) {
-            refused = longer_untried(refused, file);
-            continue;
-        }
-        if (oldest == NULL)
-            oldest = file;
-        probe = longer_untried(probe, file);
+        if (next == NULL || upload_retries_prefer(retries, file->failures, next->failures))
+            next = file;
     }
-    if (oldest != NULL)
-        return q->pause[kind].delay_ms == 0 ? oldest : probe;
-    return now_ms >= q->rotation[kind].due_ms ? refused : NULL;
+    return next != NULL && now_ms >= upload_retries_due_ms(retries, next->failures) ? next : NULL;
 }
 
+struct upload *upload_queue_next(const struct upload_queue *q, uint64_t now_ms)
+{
+    struct upload *base = upload_queue_next_in(q, UPLOAD_BASES, now_ms);
+    struct upload *other = upload_queue_next_in(q, UPLOAD_OTHERS, now_ms);
+
+    if (base == NULL || other == NULL)
+        return base != NULL ? base : other;
+    return base->turn < other->turn ? base : other;
+}
+
+/* The lanes share the destination, so a success in one counts as a probe for the other. */
 void upload_queue_succeeded(struct upload_queue *q, struct upload *file)
 {
-    const enum archive_kind kind = file->name.kind;
-
     CHECK(file->state == UPLOAD_WAITING);
-    if (file->refused_ms != 0)
-        q->rotation[kind] = (struct backoff){};
-    q->pause[kind] = (struct backoff){};
-    q->has_just_succeeded = true;
-    *file = (struct upload){.name = file->name, .state = UPLOAD_DONE};
+    upload_retries_succeeded(&q->retries[upload_lane_of(file)], &file->failures);
+    q->retries[UPLOAD_BASES].has_just_succeeded = q->retries[UPLOAD_OTHERS].has_just_succeeded = true;
+    file->state = UPLOAD_DONE;
 }
 
-/* The failure of a refused file says nothing about the destination, so it delays no other file. */
 void upload_queue_failed(struct upload_queue *q, struct upload *file)
 {
-    const enum archive_kind kind = file->name.kind;
-    const bool fails_alone = file->failure != 0 && q->has_just_succeeded;
-
     CHECK(file->state == UPLOAD_WAITING);
-    file->failure = ++q->failures;
-    q->has_just_succeeded = false;
-    if (file->refused_ms != 0) {
-        backoff_extend(&q->rotation[kind], ARCHIVE_COMMAND_RETRY_MAX_MS);
-        return;
-    }
-    backoff_extend(&q->pause[kind], ARCHIVE_COMMAND_RETRY_MAX_MS);
-    if (fails_alone)
-        file->refused_ms = clock_now_ms();
+    upload_retries_failed(&q->retries[upload_lane_of(file)], &file->failures, ARCHIVE_COMMAND_RETRY_MAX_MS);
+    q->retries[UPLOAD_BASES].has_just_succeeded = q->retries[UPLOAD_OTHERS].has_just_succeeded = false;
+    file->turn = ++q->turns;
 }
 
-void upload_queue_redirect(struct upload_queue *q, uint64_t destination)
+void upload_queue_redirect(struct upload_queue *q)
 {
-    *q = (struct upload_queue){.all = q->all, .count = q->count, .destination = destination};
+    q->retries[UPLOAD_BASES] = q->retries[UPLOAD_OTHERS] = (struct upload_retries){};
     for (size_t i = 0; i < q->count; i++) {
-        struct upload *file = &q->all[i];
-
-        *file = (struct upload){.name = file->name,
-                                .state = file->state == UPLOAD_WAITING ? UPLOAD_WAITING : UPLOAD_FORMER};
+        q->all[i].failures = (struct upload_failures){};
+        if (q->all[i].state == UPLOAD_DONE)
+            q->all[i].state = UPLOAD_FORMER;
     }
     recall_needed_changes(q);
 }
@@ -178,7 +158,7 @@ void upload_queue_redirect(struct upload_queue *q, uint64_t destination)
 
 static bool is_hole(const struct upload *file, uint64_t now_ms)
 {
-    return file->refused_ms != 0 && now_ms >= file->refused_ms + ARCHIVE_HOLE_MS;
+    return file->failures.refused_ms != 0 && now_ms >= file->failures.refused_ms + ARCHIVE_HOLE_MS;
 }
 
 static size_t count_waiting_bases(const struct upload_queue *q)

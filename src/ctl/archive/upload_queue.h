@@ -1,19 +1,19 @@
 /* upload_queue.h -- which files of an archive are uploaded, and which one goes next.
  *
- * Each kind of file goes oldest first. A failure can mean an outage, or that the destination
- * refuses this one file. So after a pause another file serves as a probe, and the order resumes
- * once a probe succeeds. A file that fails again, right after a success, counts as refused. It
- * leaves the order, and is retried in rotation with the other refused files. */
+ * Base backups and the other files have separate lanes, each with its own order and pauses
+ * (base/upload_retries.h). Of the two lanes' next files, the one that has waited longer goes first.
+ * A failure restarts a file's wait, so a lane that keeps failing cannot starve the other. */
 #ifndef CTL_ARCHIVE_UPLOAD_QUEUE_H
 #define CTL_ARCHIVE_UPLOAD_QUEUE_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-#include "ctl/archive/retry.h"
+#include "base/upload_retries.h"
 #include "ctl/archive_files/catalogue.h"
 
-enum { UPLOAD_KINDS = ARCHIVE_CLOSED + 1 };
+enum upload_lane { UPLOAD_BASES, UPLOAD_OTHERS };
+constexpr unsigned UPLOAD_LANES = UPLOAD_OTHERS + 1;
 
 enum upload_state {
     UPLOAD_WAITING,
@@ -24,18 +24,22 @@ enum upload_state {
 struct upload {
     struct archive_name name;
     enum upload_state state;
-    uint64_t failure;    /* the queue's `failures` after this file's last one; 0: none */
-    uint64_t refused_ms; /* since when it counts as refused, by clock_now_ms; 0: it does not */
+    struct upload_failures failures;
+    uint64_t turn; /* the queue's `turns` when the file was added, or last failed */
 };
 
 struct upload_queue {
-    struct upload *all; /* the base backups and closed files, in the order of their names */
+    struct upload *all; /* the finished files, in the order of their names */
     size_t count;
-    uint64_t destination; /* the upload_destination() of the files that are UPLOAD_DONE */
-    uint64_t failures;
-    bool has_just_succeeded; /* the last upload of any kind */
-    struct backoff pause[UPLOAD_KINDS], rotation[UPLOAD_KINDS];
+    uint64_t destination; /* the fingerprint of the place that has the UPLOAD_DONE files */
+    uint64_t turns;
+    struct upload_retries retries[UPLOAD_LANES];
 };
+
+static inline enum upload_lane upload_lane_of(const struct upload *file)
+{
+    return file->name.kind == ARCHIVE_BASE ? UPLOAD_BASES : UPLOAD_OTHERS;
+}
 
 /* Adds the catalogue's new files as waiting, and drops those that it lacks. Returns whether it has
  * added one. It invalidates pointers to uploads. */
@@ -44,12 +48,13 @@ void upload_queue_clear(struct upload_queue *q);
 /* Returns NULL if the queue lacks the file. */
 struct upload *upload_queue_find(const struct upload_queue *q, const struct archive_name *name);
 
-/* Returns the file of this kind whose upload is due, or NULL. */
-struct upload *upload_queue_next(const struct upload_queue *q, enum archive_kind kind, uint64_t now_ms);
+/* These functions return the file whose upload is due, or NULL. */
+struct upload *upload_queue_next_in(const struct upload_queue *q, enum upload_lane lane, uint64_t now_ms);
+struct upload *upload_queue_next(const struct upload_queue *q, uint64_t now_ms);
 void upload_queue_succeeded(struct upload_queue *q, struct upload *file);
 void upload_queue_failed(struct upload_queue *q, struct upload *file);
 /* The uploaded files no longer count. Only those that the newest base backup needs go again. */
-void upload_queue_redirect(struct upload_queue *q, uint64_t destination);
+void upload_queue_redirect(struct upload_queue *q);
 
 /* Returns whether the destination cannot provide the newest moments without a new base backup. */
 bool upload_queue_needs_base(const struct upload_queue *q, uint64_t now_ms);

@@ -14,21 +14,6 @@ struct range {
 
 /* ---- writing ---- */
 
-static void append_position(const struct upload_queue *q, enum archive_kind kind, struct bytes *out)
-{
-    const struct archive_name *position = NULL;
-
-    for (size_t i = 0; i < q->count; i++) {
-        if (q->all[i].name.kind != kind)
-            continue;
-        if (q->all[i].state == UPLOAD_WAITING)
-            break;
-        position = &q->all[i].name;
-    }
-    if (position != NULL)
-        bytes_printf(out, "%s\n", archive_name_format(position).text);
-}
-
 static void append_range(const struct range *r, struct bytes *out)
 {
     if (r->state == UPLOAD_WAITING)
@@ -57,11 +42,9 @@ static void append_ranges(const struct upload_queue *q, enum archive_kind kind, 
 
 void upload_record_format(const struct upload_queue *q, struct bytes *out)
 {
-    append_position(q, ARCHIVE_BASE, out);
-    append_position(q, ARCHIVE_CLOSED, out);
     bytes_printf(out, "destination %" PRIu64 "\n", q->destination);
-    append_ranges(q, ARCHIVE_BASE, out);
-    append_ranges(q, ARCHIVE_CLOSED, out);
+    for (enum archive_kind kind = ARCHIVE_BASE; kind < ARCHIVE_OPEN; kind++)
+        append_ranges(q, kind, out);
 }
 
 /* ---- reading ---- */

@@ -1,4 +1,5 @@
-/* Runs -command for the files that the queue selects, and watches the destination. */
+#include "ctl/archive/uploads.h"
+
 #include <err.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -7,7 +8,6 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/clock.h"
-#include "base/upload_destination.h"
 #include "ctl/archive/archiver.h"
 #include "ctl/archive/upload_record.h"
 #include "ctl/limits.h"
@@ -46,14 +46,16 @@ static void save_record(struct uploads *u)
 void uploads_init(struct uploads *u, const struct catalogue *catalogue, const char *program)
 {
     *u = (struct uploads){.catalogue = catalogue, .program = program};
-    for (unsigned kind = 0; kind < UPLOAD_KINDS; kind++)
-        u->lanes[kind].command = (struct backup_command){.program = program, .limit_ms = ARCHIVE_COMMAND_MS};
+    for (unsigned lane = 0; lane < UPLOAD_LANES; lane++)
+        u->runners[lane].command = (struct backup_command){.program = program, .limit_ms = ARCHIVE_COMMAND_MS};
+    if (program != NULL)
+        upload_destination_init(&u->destination, program);
 }
 
 static void stop_commands(struct uploads *u)
 {
-    for (unsigned kind = 0; kind < UPLOAD_KINDS; kind++)
-        backup_command_stop(&u->lanes[kind].command);
+    for (unsigned lane = 0; lane < UPLOAD_LANES; lane++)
+        backup_command_stop(&u->runners[lane].command);
 }
 
 static bool has_uploaded_file(const struct upload_queue *q)
@@ -66,38 +68,20 @@ static bool has_uploaded_file(const struct upload_queue *q)
 }
 
 /* A running command may have read the former settings, so its file goes again. */
-static void redirect(struct uploads *u, uint64_t destination)
+static void watch_destination(struct uploads *u)
 {
+    struct why why;
+    const enum upload_destination_news news = upload_destination_watch(&u->destination, &u->queue.destination, &why);
+
+    if (news == UPLOAD_DESTINATION_UNKNOWN)
+        warnx("%s", why.text);
+    if (news != UPLOAD_DESTINATION_NEW)
+        return;
     if (has_uploaded_file(&u->queue))
         warnx("the destination or its keys are new, so only uploads from now on count, beginning with a base");
     stop_commands(u);
-    upload_queue_redirect(&u->queue, destination);
+    upload_queue_redirect(&u->queue);
     save_record(u);
-    u->redirect_ms = 0;
-}
-
-/* A file that is being rewritten looks like a new destination for a moment. */
-static void watch_destination(struct uploads *u)
-{
-    const uint64_t destination = upload_destination();
-
-    if (destination == u->queue.destination)
-        u->redirect_ms = 0;
-    else if (u->redirect_ms == 0)
-        u->redirect_ms = clock_now_ms() + ARCHIVE_REDIRECT_MS;
-    else if (clock_now_ms() >= u->redirect_ms)
-        redirect(u, destination);
-}
-
-static void resume(struct uploads *u)
-{
-    const uint64_t destination = upload_destination();
-
-    (void)upload_queue_update(&u->queue, u->catalogue);
-    load_record(u);
-    if (destination != u->queue.destination)
-        redirect(u, destination);
-    u->has_resumed = true;
 }
 
 /* A new file can have a name within a recorded range, which must then be split. */
@@ -105,10 +89,13 @@ void uploads_update(struct uploads *u)
 {
     if (u->program == NULL)
         return;
+
+    const bool has_new_file = upload_queue_update(&u->queue, u->catalogue);
     if (!u->has_resumed)
-        resume(u);
-    if (upload_queue_update(&u->queue, u->catalogue))
+        load_record(u);
+    else if (has_new_file)
         save_record(u);
+    u->has_resumed = true;
     watch_destination(u);
 }
 
@@ -116,11 +103,11 @@ void uploads_update(struct uploads *u)
 
 static void note_success(struct uploads *u, struct upload *file)
 {
-    struct upload_lane *lane = &u->lanes[file->name.kind];
+    struct upload_runner *runner = &u->runners[upload_lane_of(file)];
 
-    if (lane->problem.text[0] != '\0' && file->failure != 0) {
+    if (runner->problem.text[0] != '\0' && file->failures.last != 0) {
         warnx("%s has succeeded", u->program);
-        lane->problem.text[0] = '\0';
+        runner->problem.text[0] = '\0';
     }
     upload_queue_succeeded(&u->queue, file);
     save_record(u);
@@ -132,22 +119,22 @@ static void note_failure(struct uploads *u, struct upload *file, const struct wh
 
     why_printf(&message, "cannot upload %s, and will try again: %s", archive_name_format(&file->name).text,
                cause->text);
-    archiver_report(&u->lanes[file->name.kind].problem, message.text);
+    archiver_report(&u->runners[upload_lane_of(file)].problem, message.text);
     upload_queue_failed(&u->queue, file);
 }
 
-static void collect(struct uploads *u, struct upload_lane *lane)
+static void collect(struct uploads *u, struct upload_runner *runner)
 {
     struct why why;
 
-    if (lane->command.pid == 0)
+    if (runner->command.pid == 0)
         return;
 
-    const enum err err = backup_command_poll(&lane->command, &why);
+    const enum err err = backup_command_poll(&runner->command, &why);
     if (err == ERR_AGAIN)
         return;
 
-    struct upload *file = upload_queue_find(&u->queue, &lane->running);
+    struct upload *file = upload_queue_find(&u->queue, &runner->file);
     if (file == NULL) /* it has expired meanwhile */
         return;
     if (err == 0)
@@ -156,58 +143,44 @@ static void collect(struct uploads *u, struct upload_lane *lane)
         note_failure(u, file, &why);
 }
 
-/* Release 0.8.0 ran one command at a time, so two overlap only if the first is slow. */
-static bool holds_up_other_lane(const struct upload_lane *lane, uint64_t now_ms)
-{
-    return lane->command.pid != 0 && now_ms < lane->command.started_ms + ARCHIVE_OVERLAP_MS;
-}
-
-/* Returns the oldest file that is due and whose lane is free, or NULL. */
+/* Returns the file whose upload may start now, or NULL. */
 static struct upload *find_next(const struct uploads *u)
 {
-    const uint64_t now_ms = clock_now_ms();
-    struct upload *next = NULL;
+    const bool runs_base = u->runners[UPLOAD_BASES].command.pid != 0;
+    const bool runs_other = u->runners[UPLOAD_OTHERS].command.pid != 0;
 
-    for (unsigned kind = 0; kind < UPLOAD_KINDS; kind++) {
-        if (holds_up_other_lane(&u->lanes[kind], now_ms))
-            return NULL;
-        if (u->lanes[kind].command.pid != 0)
-            continue;
-
-        struct upload *file = upload_queue_next(&u->queue, kind, now_ms);
-        if (file == NULL)
-            continue;
-        if (next == NULL || archive_name_compare(&file->name, &next->name) < 0)
-            next = file;
-    }
-    return next;
+    if (!runs_base && !runs_other)
+        return upload_queue_next(&u->queue, clock_now_ms());
+    if (!upload_program_is_offsite(u->program) || (runs_base && runs_other))
+        return NULL;
+    return upload_queue_next_in(&u->queue, runs_base ? UPLOAD_OTHERS : UPLOAD_BASES, clock_now_ms());
 }
 
 static void start(struct uploads *u, struct upload *file)
 {
     const struct path path = archive_name_path(u->catalogue->directory, &file->name);
-    struct upload_lane *lane = &u->lanes[file->name.kind];
+    struct upload_runner *runner = &u->runners[upload_lane_of(file)];
     struct stat status;
     struct why why;
 
     if (lstat(path.text, &status) != 0 && errno == ENOENT) {
         why_printf(&why, "%s was removed before it was uploaded", path.text);
-        archiver_report(&lane->problem, why.text);
+        archiver_report(&runner->problem, why.text);
         u->has_missed_file = true;
         return;
     }
-    lane->running = file->name;
-    if (backup_command_start(&lane->command, path.text, &why) != 0)
+    runner->file = file->name;
+    if (backup_command_start(&runner->command, path.text, &why) != 0)
         note_failure(u, file, &why);
 }
 
 /* While the destination is in doubt, so is the meaning of a command's success. */
 void uploads_tend(struct uploads *u)
 {
-    if (u->redirect_ms != 0)
+    if (u->destination.is_in_doubt)
         return;
-    for (unsigned kind = 0; kind < UPLOAD_KINDS; kind++)
-        collect(u, &u->lanes[kind]);
+    for (unsigned lane = 0; lane < UPLOAD_LANES; lane++)
+        collect(u, &u->runners[lane]);
 
     struct upload *next = find_next(u);
     if (next != NULL)
@@ -217,6 +190,7 @@ void uploads_tend(struct uploads *u)
 void uploads_stop(struct uploads *u)
 {
     stop_commands(u);
+    upload_destination_clear(&u->destination);
     upload_queue_clear(&u->queue);
 }
 
@@ -252,7 +226,7 @@ struct upload_progress uploads_progress(const struct uploads *u, uint64_t cluste
     struct upload_progress progress = {};
 
     CHECK(u->program != NULL);
-    if (u->redirect_ms == 0)
+    if (!u->destination.is_in_doubt)
         progress.newest = upload_queue_reach(&u->queue, cluster);
     for (size_t i = 0; i < u->queue.count; i++) {
         const struct upload *file = &u->queue.all[i];
@@ -261,7 +235,7 @@ struct upload_progress uploads_progress(const struct uploads *u, uint64_t cluste
             continue;
         if (progress.waiting_revision == 0 || file->name.last.revision < progress.waiting_revision)
             progress.waiting_revision = file->name.last.revision;
-        if (file->failure != 0)
+        if (file->failures.last != 0)
             progress.is_failing = true;
     }
     return progress;

@@ -50,20 +50,25 @@ static struct backup_upload *find(const struct backup_queue *q, uint64_t serial)
 
 static bool is_untried(const struct backup_upload *upload)
 {
-    return upload != NULL && !upload->is_done && upload->failure == 0;
+    return upload != NULL && !upload->is_done && upload->failures.last == 0;
 }
 
-struct backup_upload *backup_queue_next(const struct backup_queue *q)
+struct backup_upload *backup_queue_next(const struct backup_queue *q, uint64_t *due_ms)
 {
     struct backup_upload *requested = find(q, q->requested), *urgent = find(q, q->urgent), *next = NULL;
 
+    *due_ms = 0;
     if (is_untried(requested))
         return requested;
     if (is_untried(urgent))
         return urgent;
-    for (size_t i = 0; i < q->count; i++)
-        if (!q->all[i].is_done && (next == NULL || q->all[i].failure < next->failure))
+    for (size_t i = 0; i < q->count; i++) {
+        if (q->all[i].is_done)
+            continue;
+        if (next == NULL || upload_retries_prefer(&q->retries, q->all[i].failures, next->failures))
             next = &q->all[i];
+    }
+    *due_ms = next != NULL ? upload_retries_due_ms(&q->retries, next->failures) : UINT64_MAX;
     return next;
 }
 
@@ -77,7 +82,7 @@ void backup_queue_succeeded(struct backup_queue *q, struct backup_upload *upload
     uint64_t first_waiting = UINT64_MAX;
 
     upload->is_done = true;
-    upload->failure = 0;
+    upload_retries_succeeded(&q->retries, &upload->failures);
     q->highest_done = MAX(q->highest_done, upload->name.serial);
     for (size_t i = 0; i < q->count; i++)
         if (!q->all[i].is_done)
@@ -87,16 +92,16 @@ void backup_queue_succeeded(struct backup_queue *q, struct backup_upload *upload
             q->sent = MAX(q->sent, q->all[i].name.serial);
 }
 
-void backup_queue_failed(struct backup_queue *q, struct backup_upload *upload)
+void backup_queue_failed(struct backup_queue *q, struct backup_upload *upload, uint64_t pause_max_ms)
 {
-    upload->failure = ++q->failures;
+    upload_retries_failed(&q->retries, &upload->failures, pause_max_ms);
     q->highest_failed = MAX(q->highest_failed, upload->name.serial);
 }
 
 bool backup_queue_has_failure(const struct backup_queue *q)
 {
     for (size_t i = 0; i < q->count; i++)
-        if (q->all[i].failure != 0)
+        if (q->all[i].failures.last != 0)
             return true;
     return q->highest_failed > q->highest_done;
 }

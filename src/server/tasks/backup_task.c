@@ -293,7 +293,7 @@ static enum err write_if_needed(struct backup_task_job *j)
     return backup_directory_prune(&j->directory, &j->retention, &j->own, &j->why);
 }
 
-/* 0: the command has succeeded, or all are sent. ERR_AGAIN: the command runs. */
+/* 0: the command has succeeded, or no file is due. ERR_AGAIN: the command runs. */
 static enum err run_command(struct backup_task_job *j)
 {
     enum err err = 0;
@@ -425,14 +425,14 @@ static void backup_task_sent(struct shared *s, raft_time now, const struct backu
         sending->next_at = now + BACKUP_COMMAND_POLL_MS;
     } else if (j->err != 0) {
         backup_schedule_failed(&s->backups, now, sending);
-        if (upload != NULL && backup_uploader_has_untried_file(&j->uploader))
+        if (upload != NULL) /* the uploader has its own pauses */
             sending->next_at = now;
         conditions_raise(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS,
                          "-backup-command %.320s; fix it, and it will be run for the missed backups", j->why.text);
         log_warn("-backup-command has failed: error=\"%s\" file=%s", j->why.text,
                  upload != NULL ? backup_name_format(&upload->name).text : "-");
     } else {
-        sending->next_at = upload != NULL ? now : RAFT_NEVER;
+        sending->next_at = upload != NULL ? now : j->uploader.due_at;
         sending->pause_ms = 0;
         if (!backup_queue_has_failure(&j->uploader.queue))
             conditions_clear(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS);

@@ -4,9 +4,9 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/logger.h"
 #include "base/options.h"
-#include "base/upload_destination.h"
 #include "server/tasks/limits.h"
 
 void backup_uploader_init(struct backup_uploader *u, const struct backup_directory *f, const struct options *o)
@@ -15,13 +15,16 @@ void backup_uploader_init(struct backup_uploader *u, const struct backup_directo
         .directory = f,
         .command = {.program = o->backup_command, .limit_ms = MAX(o->backup_every_ms, BACKUP_COMMAND_LIMIT_MIN_MS)},
         .is_queue_stale = true,
-        .distrust_ms = MIN(o->backup_every_ms, BACKUP_CLOCK_SLACK_MS),
+        .every_ms = o->backup_every_ms,
     };
+    if (backup_uploader_has_command(u))
+        upload_destination_init(&u->watch, o->backup_command);
 }
 
 void backup_uploader_clear(struct backup_uploader *u)
 {
     backup_command_stop(&u->command);
+    upload_destination_clear(&u->watch);
     free(u->queue.all);
 }
 
@@ -38,13 +41,6 @@ uint64_t backup_uploader_running(const struct backup_uploader *u)
 bool backup_uploader_awaits_data(const struct backup_uploader *u)
 {
     return backup_uploader_has_command(u) && !u->is_queue_stale && !u->queue.has_had_data;
-}
-
-bool backup_uploader_has_untried_file(const struct backup_uploader *u)
-{
-    const struct backup_upload *next = backup_queue_next(&u->queue);
-
-    return u->is_queue_stale || (next != NULL && next->failure == 0);
 }
 
 struct service_uploads backup_uploader_status(const struct backup_uploader *u)
@@ -91,18 +87,22 @@ static void save(const struct backup_uploader *u)
 
 /* ---- when the destination needs a new file ---- */
 
-/* A command that is running may have read the old settings. */
+/* A command that is running may have read the old settings. A new member needs no further file for
+ * its first destination. */
 static void review_destination(struct backup_uploader *u)
 {
-    const uint64_t destination = upload_destination();
-    const uint64_t uploaded = MAX(u->queue.sent, u->queue.highest_done);
+    const bool had_destination = u->destination != 0;
+    struct why why;
+    const enum upload_destination_news news = upload_destination_watch(&u->watch, &u->destination, &why);
 
-    if (destination == u->destination)
+    if (news == UPLOAD_DESTINATION_UNKNOWN)
+        log_warn("the destination of -backup-command is unknown: error=\"%s\"", why.text);
+    if (news != UPLOAD_DESTINATION_NEW)
         return;
-    if (uploaded > 0)
-        log_info("the destination or the key of the uploads has changed, so a new backup is due");
-    u->destination = destination;
-    u->elsewhere = MAX(uploaded, backup_uploader_running(u));
+    u->elsewhere = MAX(MAX(u->queue.sent, u->queue.highest_done), backup_uploader_running(u));
+    if (u->elsewhere == 0 && !had_destination)
+        return;
+    log_info("the destination or the key of the uploads has changed, so a new backup is due");
     u->newest = (struct backup_name){};
     u->needs_new_file = true;
 }
@@ -127,7 +127,7 @@ void backup_uploader_review(struct backup_uploader *u, struct backup_clocks at)
     review_destination(u);
     if (u->queue.has_had_data && is_refresh_due(u, at)) {
         u->needs_new_file = true;
-        u->trusts_wall_at = at.now + u->distrust_ms;
+        u->trusts_wall_at = at.now + MIN(u->every_ms, BACKUP_CLOCK_SLACK_MS);
     }
 }
 
@@ -139,6 +139,7 @@ void backup_uploader_add(struct backup_uploader *u, const struct backup_name *na
         u->queue.urgent = name->serial;
     u->needs_new_file = false;
     u->is_queue_stale = true;
+    u->queue.retries.pause.due_ms = 0;
     u->written_ms = at.wall_ms;
     u->refresh_at = at.now + UPLOAD_REFRESH_MS;
     save(u);
@@ -148,18 +149,23 @@ void backup_uploader_add(struct backup_uploader *u, const struct backup_name *na
 
 enum err backup_uploader_start(struct backup_uploader *u, const struct backup_files *own, struct why *why)
 {
+    const raft_time now = clock_now_ms();
     enum err err = 0;
 
     CHECK(u->command.pid == 0);
     review_destination(u); /* or else this upload could be attributed to the old one */
     backup_queue_update(&u->queue, u->directory, own);
     u->is_queue_stale = false;
-    u->sending = backup_queue_next(&u->queue);
+
+    struct backup_upload *next = backup_queue_next(&u->queue, &u->due_at);
+    if (u->watch.is_in_doubt)
+        u->due_at = now + BACKUP_COMMAND_POLL_MS;
+    u->sending = now >= u->due_at ? next : NULL;
     if (u->sending == NULL)
         return 0;
     err = backup_command_start(&u->command, backup_directory_path(u->directory->path, &u->sending->name).text, why);
     if (err != 0) {
-        backup_queue_failed(&u->queue, u->sending);
+        backup_queue_failed(&u->queue, u->sending, u->every_ms);
         return err;
     }
     return ERR_AGAIN;
@@ -173,7 +179,7 @@ enum err backup_uploader_poll(struct backup_uploader *u, struct why *why)
     if (err == ERR_AGAIN)
         return err;
     if (err != 0) {
-        backup_queue_failed(&u->queue, u->sending);
+        backup_queue_failed(&u->queue, u->sending, u->every_ms);
         return err;
     }
     backup_queue_succeeded(&u->queue, u->sending);

@@ -11,14 +11,25 @@ RAFTCTL_SERVERS=$(at 1)
 readonly day=86400
 
 # Each remote and key has a directory, so a rebuild cannot use a file that went elsewhere.
-cat >upload <<'END'
+export real_offsite=$top/scripts/offsite/raftd-offsite
+cat >raftd-offsite <<'END'
 #!/bin/sh
+[ "$1" != destination ] || exec "$real_offsite" destination
 place=$OFFSITE_REMOTE.$(cat "$OFFSITE_RECIPIENTS") || exit
 while [ -e "slow.${1##*.}" ] && [ $((n += 1)) -lt 600 ]; do touch busy && sleep 0.1; done
 ! grep -qE '"key":"refused"' "$1" || [ "${1##*.}" = dump ] || [ -e relents ] || exit 1
 mkdir -p "$place" && cp "$1" part.$$ && mv part.$$ "$place/${1##*/}" && echo "$place/${1##*/}" >>uploaded
 END
-chmod +x upload
+cat >wrapper <<'END'
+#!/bin/sh
+[ -f "$1" ] && mkdir running || echo "$1" >>wrong
+./raftd-offsite "$1"
+status=$?
+rmdir running
+exit $status
+END
+chmod +x raftd-offsite wrapper
+PATH=$dir:$PATH
 export OFFSITE_REMOTE=one OFFSITE_RECIPIENTS=$dir/recipients RCLONE_CONFIG=/dev/null
 
 replace() { # FILE TEXT
@@ -27,7 +38,7 @@ replace() { # FILE TEXT
 
 restart_archiver() {
     end_archiver TERM
-    with_clock start_archiver -command ./upload
+    with_clock start_archiver -command ./raftd-offsite
 }
 
 write() { # KEY
@@ -68,7 +79,7 @@ eventually "a member is ready" 10 ready 1
 # ---- a slow base ----
 
 touch slow.dump
-with_clock start_archiver -command ./upload
+with_clock start_archiver -command ./raftd-offsite
 eventually "the upload of the base has begun" 10 [ -e busy ]
 write beside
 eventually "a change is uploaded beside it" 10 has_file_with one.a beside
@@ -140,5 +151,19 @@ for remote in four five; do
 done
 check "each remote has caused one base" [ "$(bases_in "$archive")" -le 9 ]
 equals "no proof has failed" 0 "$(gauge disproved_revision)"
+
+# ---- an operator's own program ----
+
+end_archiver TERM
+touch slow.dump
+rm busy
+OFFSITE_REMOTE=six with_clock start_archiver -command ./wrapper
+eventually "a wrapper gets a base for a new remote" 20 [ -e busy ]
+write behind
+eventually "a file of changes is closed meanwhile" 10 reports '.waiting >= 2'
+check "it is not uploaded beside the base" [ ! -e six.b ]
+rm slow.dump
+eventually "but after it" 10 provides_newest six.b
+check "the program has got only files, one at a time" [ ! -e wrong ]
 end_archiver TERM
 finish

@@ -5,8 +5,11 @@
 begin 6
 . "$top/tests/e2e/backups/lib.sh"
 
+# It stands for a wrapper of raftd-offsite, which the member finds in PATH.
+PATH=$top/scripts/offsite:$PATH
 cat >upload <<'END'
 #!/bin/bash
+[[ $1 == /*.dump ]] || echo "$1" >>not-a-file
 [[ $1 != *$(<refused)* ]] && echo "$1" >>taken
 END
 chmod +x upload
@@ -99,4 +102,5 @@ set_date 23
 eventually "a running member refreshes too" 10 has_taken 4 5 6 7 8 9 10 11
 # The clock that was far ahead has made number 8 the first scheduled backup with the key.
 eventually "and these copies have taken one place" 10 has "1:0 2:1 8:1 11:1"
+check "the program has got only files" [ ! -e not-a-file ]
 finish
