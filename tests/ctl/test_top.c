@@ -83,13 +83,11 @@ END_TEST
 START_TEST(members_without_a_response_are_named_above_the_tables)
 {
     const char *text = show(json_loads("{\"members\":[{\"name\":\"a\",\"state\":\"unreachable\",\"leader\":true},"
-                                       "{\"name\":\"b\",\"state\":\"older_release\",\"version\":\"0.2.0\"},"
                                        "{\"name\":\"c\",\"state\":\"no_answer\"}]}",
                                        0, NULL),
                             whole);
 
     ck_assert_ptr_nonnull(strstr(text, "\na (leader) is down or cannot be reached: its clients are not shown.\n"));
-    ck_assert_ptr_nonnull(strstr(text, "\nb runs an older release, 0.2.0: "));
     ck_assert_ptr_nonnull(strstr(text, "\nc did not respond in time: "));
     ck_assert_ptr_nonnull(strstr(text, "\nThe locks are unavailable"));
 }

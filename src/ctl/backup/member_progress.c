@@ -7,8 +7,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/limits.h"
 
-/* Returns a field of "progress" in /status. It is 0 if the member is of an earlier release, or does
- * not respond. */
+/* Returns a field of "progress" in /status. It is 0 if the member does not respond. */
 static uint64_t ask_for(const struct http_server *server, const char *name)
 {
     const struct http_request get = {.path = "/status", .limit_ms = PROGRESS_POLL_MS};

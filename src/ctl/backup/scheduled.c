@@ -61,8 +61,6 @@ static bool ask(struct search *s, struct member_address server)
     struct client *client = &s->ctl->client;
 
     client_request_member(client, server, &s->get);
-    if (client->response.status == HTTP_NOT_FOUND)
-        http_fail(&client->response, CONTACT_UNUSABLE, "scheduled backups require raftd 0.4.0 or later");
     if (client->response.status != HTTP_OK)
         return false;
     json_auto_t *response = fields_parse(&client->body);

@@ -193,7 +193,7 @@ static bool is_about_keys(const struct request *r)
     return view_starts_with(view_of_text(r->http.path), view_of_text("/db/"));
 }
 
-/* Releases before 0.3.0 ignore the parameter "at" of a key, and answer about the present. */
+/* The present value must never pass for a past one. */
 static bool ignores_past(const struct request *r, const struct http_response *response)
 {
     if (!r->reads_past || response->at != 0)
@@ -212,8 +212,7 @@ static void attempt(struct client *c, struct member_address member, const struct
         return;
     ask_once(c, member, &http, deadline_ms);
     if (ignores_past(r, &c->response))
-        http_fail(&c->response, CONTACT_UNUSABLE, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
-                  member.address);
+        http_fail(&c->response, CONTACT_UNUSABLE, "%s keeps no history: upgrade all members", member.address);
 }
 
 /* ---- the round of the servers ---- */

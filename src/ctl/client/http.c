@@ -228,8 +228,8 @@ static void read_location(const char *url, struct http_response *response)
         (void)text_copy(response->leader, sizeof response->leader, text_cut(&rest, '/'));
 }
 
-/* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. Release 0.3.0 has the
- * code only there, and no cause. A "fault" is the message without a line or parameter. */
+/* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. A "fault" is the
+ * message without a line or parameter. */
 static void read_error(const struct transfer *t, struct http_response *response)
 {
     json_auto_t *error = fields_parse(t->body);

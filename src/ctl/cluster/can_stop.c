@@ -224,12 +224,8 @@ static bool check_serving(struct check *c, json_t *voter)
     }
     if (serves_linearizable_read(c, voter))
         return true;
-    if (c->client->response.status == HTTP_NOT_FOUND)
-        say(c, "%s cannot be checked, because its release is too old", name);
-    else
-        say(c,
-            "%s serves no linearizable read: it is behind, its disk hangs, or it cannot reach the leader or a majority",
-            name);
+    say(c, "%s serves no linearizable read: it is behind, its disk hangs, or it cannot reach the leader or a majority",
+        name);
     return false;
 }
 

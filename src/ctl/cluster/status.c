@@ -216,18 +216,13 @@ static void append_silences(struct bytes *verdict, struct client *client, const 
 /* The reason for which that member leads but sets no key; NULL: there is none. */
 static const char *find_obstacle(const json_t *member)
 {
-    const json_t *status = json_object_get(member, "status");
-    const json_t *conditions = json_object_get(status, "conditions");
+    const json_t *conditions = json_object_get(json_object_get(member, "status"), "conditions");
 
     if (!says_it_leads(member)) /* a full follower stops no write */
         return NULL;
     for (size_t i = 0; i < json_array_size(conditions); i++)
         if (field_is_true(json_array_get(conditions, i), "stops_writes"))
             return field_text(json_array_get(conditions, i), "message");
-    /* Releases up to 0.3.0 have no code for a lack of space, but their words are final. With other
-     * reasons their leader may take writes, such as while it catches up. */
-    if (conditions == NULL && view_starts_with(view_of_text(field_text(status, "reason")), view_of_text("no space")))
-        return field_text(status, "reason");
     return NULL;
 }
 

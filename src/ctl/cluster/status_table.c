@@ -152,7 +152,7 @@ static void print_round_trips(const json_t *members)
         printed++;
     }
     if (printed == 0)
-        fputs("round trips: unknown; they need a leader of 0.8.0 or later, and a follower that responds", stdout);
+        fputs("round trips: unknown; they need a leader, and a follower that responds", stdout);
     putchar('\n');
 }
 

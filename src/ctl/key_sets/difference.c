@@ -27,7 +27,7 @@ struct difference {
     const struct wanted_keys *wanted;
     struct preview preview;
     struct large_txn txn;
-    uint64_t max_value_size; /* 0: unknown, as with release 0.4.0 */
+    uint64_t max_value_size; /* 0: unknown */
     uint64_t seen;           /* the greatest revision of a present key */
     uint64_t shared;         /* keys that both sides have */
     uint64_t pruned;         /* present keys that are deleted */

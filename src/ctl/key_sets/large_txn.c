@@ -206,8 +206,6 @@ static void exit_in_part(const struct large_txn *t, size_t number, const struct 
              response->why.text);
     if (strcmp(response->code, "too_large") == 0)
         large_txn_report_longest(t);
-    if (response->status == HTTP_BAD_REQUEST) /* the lines are valid */
-        warnx("a leader of release 0.3.0 cannot do this: raftctl status shows the version of each member");
     if (number > 0)
         warnx("%s: run the same command again to finish", effect);
     client_exit(client, outcome);

@@ -51,8 +51,6 @@ static void ask_member(struct ctl *ctl, const struct operand *prefix, struct siz
                   query.depth, query.limit, ctl->args.stale);
     const enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
-    if (client->response.status == HTTP_NOT_FOUND)
-        errx(EXIT_REFUSED, "du requires raftd 0.8.0 or later on the member: save a backup, and use du -from FILE");
     if (outcome != OUTCOME_DONE)
         client_exit(client, outcome);
     bytes_append(out, client->body.data, client->body.size);

@@ -88,8 +88,6 @@ static enum outcome watch_with_mirror(struct watcher *w, const struct watch_stre
     if (outcome == OUTCOME_DONE)
         outcome = watch_stream_read(&detailed, w->client);
     mirror_drop(w->mirror);
-    if (w->client->response.status == HTTP_BAD_REQUEST) /* a member before 0.8.0 has no details */
-        return watch_stream_read(plain, w->client);
     return outcome;
 }
 

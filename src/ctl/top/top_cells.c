@@ -81,17 +81,10 @@ void cell_member_note(struct bytes *out, struct cell c)
     const char *state = field_text(c.row, "state");
 
     cell_member(out, c);
-    if (strcmp(state, "unreachable") == 0) {
+    if (strcmp(state, "unreachable") == 0)
         bytes_append_text(out, " is down or cannot be reached");
-    } else if (strcmp(state, "older_release") == 0) {
-        bytes_append_text(out, " runs an older release");
-        if (field_has_text(c.row, "version")) {
-            bytes_append_text(out, ", ");
-            cell_name(out, other_field(c, "version"));
-        }
-    } else {
+    else
         bytes_append_text(out, " did not respond in time");
-    }
     bytes_append_text(out, ": its clients are not shown.");
 }
 

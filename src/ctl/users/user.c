@@ -52,19 +52,9 @@ static enum outcome post(struct ctl *ctl, const json_t *body, const char *query)
 
     http_set_path(&request.http, "/users/%s%sforce=%d", verb_of(ctl->args.name), query,
                   consent_is_forced(&ctl->args, PROBLEM_LOCKOUT));
-    const enum outcome outcome = user_send_request(&ctl->client, &request);
+    const enum outcome outcome = client_request(&ctl->client, &request);
     http_request_clear(&request.http);
     free(text);
-    return outcome;
-}
-
-enum outcome user_send_request(struct client *client, const struct request *request)
-{
-    const enum outcome outcome = client_request(client, request);
-
-    if (strcmp(client->response.code, "no_such_path") == 0)
-        why_printf(&client->response.why,
-                   "this member does not support stored users: upgrade all members to raftd 0.4.0 or later");
     return outcome;
 }
 
@@ -256,7 +246,7 @@ int run_user_checks(struct ctl *ctl)
 int run_auth_status(struct ctl *ctl)
 {
     const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
-    const enum outcome outcome = user_send_request(&ctl->client, &get);
+    const enum outcome outcome = client_request(&ctl->client, &get);
 
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);

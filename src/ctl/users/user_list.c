@@ -155,9 +155,7 @@ static void report_rotation(const json_t *user, const json_t *response)
     const json_t *unheard = json_object_get(response, "old_token_unheard");
     bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
 
-    if (age_ms == NULL)
-        bytes_append_text(&text, "may be in use: the member that responded runs 0.4.0, which does not report it");
-    else if (json_is_integer(age_ms))
+    if (json_is_integer(age_ms))
         bytes_printf(&text, "was last used %s ago", output_time((uint64_t)json_integer_value(age_ms) / 1000).text);
     else
         bytes_append_text(&text, "has not been seen since the members started");
@@ -185,7 +183,7 @@ static void report_tokens(const json_t *response)
 int run_user_list(struct ctl *ctl)
 {
     const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
-    const enum outcome outcome = user_send_request(&ctl->client, &get);
+    const enum outcome outcome = client_request(&ctl->client, &get);
 
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);

@@ -39,9 +39,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
             body = re.sub(rb"localhost:\d+", sys.argv[3].encode(), body)
         if fault == "tunnel to a follower":
             body = body.replace(b'"active"', b'"unknown"')
-        if fault.startswith("0.3.0: ") and self.path == "/status":
-            body = body.replace(b'"conditions":', b'"reason":"%s","others":' % fault[7:].encode())
-        if fault == "full follower" or fault.startswith("0.3.0: "):
+        if fault == "full follower":
             body = re.sub(rb"localhost:\d+", self.headers["Host"].encode(), body)
         if fault == "full follower" and self.path == "/status":
             body = body.replace(b'"role":"leader"', b'"role":"follower"')
@@ -102,10 +100,6 @@ for fault in tunnel unjoined; do
 done
 echo full follower >fault # the only member whose /status comes
 gives 0 'no_space.*can lose 1 more member$' -servers "$(at 8)" status
-echo 0.3.0: committed entries are still to be applied >fault # why its leader is not ready
-gives 0 'can lose 1 more member$' -servers "$(at 8)" status
-echo 0.3.0: no space on the disk or in the store >fault
-gives 3 'nothing can be written: no space' -servers "$(at 8)" status
 echo tunnel to a follower >fault
 gives 3 'state is unknown: there is a leader' -servers "$(at 8)" status
 echo slow >fault

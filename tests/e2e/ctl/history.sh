@@ -159,8 +159,8 @@ gives 0 $'^\\{"revision":[^\n]*"restored_keys":\\["web/changed"\\][^\n]*\n\\{"re
 
 # ---- an old server, and an answer that is lost ----
 
-# Passes requests on to the leader, and lists them in `relayed`. It acts as `fault` says: like
-# 0.2.0, or it drops the answer to an undo.
+# Passes requests on to the leader, and lists them in `relayed`. As `fault` says, it drops the
+# parameter "at", or the answer to an undo.
 python3 - "$(port 8)" "$leader" <<'EOF' &
 import http.client, http.server, pathlib, re, sys
 
