@@ -195,12 +195,15 @@ int main(int argc, char **argv)
     char *const *etcd_words = as_etcd_arguments(argc, argv);
     if (etcd_words != NULL)
         return run_as_etcd(etcd_words, &options);
-    /* Earlier releases took these three words as names of directories, so a DATADIR wins. */
-    if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0)
+    if (argc > 1 && strcmp(argv[1], "dev") == 0) {
+        if (access("dev/raftd", F_OK) == 0) /* clients must not get a toy cluster in its place */
+            return end_with(SUBCOMMAND_USAGE, "dev is a command: to serve the DATADIR of that name, write ./dev; "
+                                              "otherwise run raftd dev in another directory");
         return dev_main(argc - 1, argv + 1);
-    if (argc > 1 && strcmp(argv[1], "convert") == 0 && access("convert/raftd", F_OK) != 0)
+    }
+    if (argc > 1 && strcmp(argv[1], "convert") == 0)
         return convert_main(argc - 1, argv + 1);
-    if (argc > 1 && strcmp(argv[1], "preflight") == 0 && access("preflight/raftd", F_OK) != 0)
+    if (argc > 1 && strcmp(argv[1], "preflight") == 0)
         return preflight_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_main(argc - 1, argv + 1);

@@ -125,7 +125,5 @@ for pid in "${helpers[@]}"; do
 done
 
 mv node.1 dev
-RAFTD_PORT=$(port 1) "$raftd" dev >>node.1.log 2>&1 </dev/null &
-pids[1]=$!
-eventually "a DATADIR that is called dev is started as such" 10 look 1 /livez
+matches "a DATADIR that is called dev is refused" 'write \./dev' "$(RAFTD_PORT=$(port 1) timeout 10 "$raftd" dev 2>&1 </dev/null)"
 finish

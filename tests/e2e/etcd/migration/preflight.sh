@@ -198,10 +198,4 @@ save 1
 preflight 0 1
 finds '^note: member .* has never started'
 wipe 1
-
-# ---- a data directory that is named like the command ----
-
-"$raftd" restore etcd.db preflight >/dev/null
-matches "a DATADIR named preflight still starts" 'a start goes on as member' \
-    "$("$raftd" preflight -check -port "$(port 1)" -peer-port "$(peer_port 1)" 2>&1)"
 finish
