@@ -154,8 +154,7 @@ groups:
       - alert: RaftdLinkBroken
         expr: raftd_condition{code="link_broken"} == 1
         annotations: {summary: "one voter cannot reach another, so a failover may fail: raftctl status shows both names and the address"}
-      # This alert has the condition's severity. Each excluded condition has a rule above, which
-      # also covers members of release 0.3.0, or has a different delay.
+      # This alert has the condition's severity. Each excluded condition has its own rule above.
       - alert: RaftdCondition
         expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|history_cut_for_.*|backup_.*|archive_.*|link_broken"} == 1
         for: 1m

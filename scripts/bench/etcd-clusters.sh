@@ -41,7 +41,6 @@ make_certificates() {
         make_certificate $name -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -addext basicConstraints=CA:FALSE \
             -addext subjectAltName=IP:127.0.0.1 -addext extendedKeyUsage=serverAuth,clientAuth
     done
-    (umask 077 && openssl rand -hex 32 >"$pki/secret")
 }
 
 exec_with_etcd_flags() { # SYSTEM PORT COMMAND...
@@ -57,25 +56,8 @@ exec_with_etcd_flags() { # SYSTEM PORT COMMAND...
         --listen-peer-urls "$listen" --initial-advertise-peer-urls "$peer" "${tls[@]}"
 }
 
-# raftd 0.4.0 has neither etcd's flags nor peer certificates. A shared secret protects its links.
-exec_old_raftd() { # SYSTEM PORT
-    local tls=()
-    [ "$scheme" = http ] || tls=(-tls-cert "$pki/server.crt" -tls-key "$pki/server.key"
-        -tls-client-ca "$pki/ca.crt" -tls-ca "$pki/ca.crt" -secret "$pki/secret")
-    exec "${programs[$1]}" -host 127.0.0.1 -p "$2" -cluster "127.0.0.1:${ports[$1]// /,127.0.0.1:}" "${tls[@]}" \
-        "$home/$2/data"
-}
-
 version_of() { # SYSTEM
     if [ "$1" = etcd ]; then "${programs[$1]}" --version; else "${programs[$1]}" -version; fi | head -n 1
-}
-
-declare -A help=()
-detect_raftd_flags() {
-    local system
-    for system in raftd $other; do
-        [ "$system" = etcd ] || help[$system]=$("${programs[$system]}" etcd --help)
-    done
 }
 
 # Gives each member a directory, which is a disk of its own if cloud disks are used.
@@ -121,10 +103,8 @@ start_members() { # SYSTEM PORT...
         is_free "$port" || die "port $port is in use: choose other ports with RAFTD_BENCH_PORT"
         if [ "$1" = etcd ]; then
             exec_with_etcd_flags etcd "$port" "${programs[etcd]}"
-        elif [[ ${help[$1]} == *--initial-cluster* ]]; then
-            exec_with_etcd_flags "$1" "$port" "${programs[$1]}" etcd
         else
-            exec_old_raftd "$1" "$port"
+            exec_with_etcd_flags "$1" "$port" "${programs[$1]}" etcd
         fi </dev/null >>"$home/$port.log" 2>&1 &
         pids[port]=$!
         disown # so that bash does not report the kill

@@ -255,7 +255,6 @@ if [ -z "${programs[$other]:-}" ]; then
 fi
 export LC_ALL=C
 make_certificates
-detect_raftd_flags
 
 [ "$disk" = cloud ] && storage='modelled cloud disks' || storage=$(file_system_of "$scratch")
 say "    $(version_of raftd), $(version_of "$other"); $scheme; age $age; $rounds x $seconds s after $warm_up s each"

@@ -119,7 +119,6 @@ build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load
 [ -x "$tools/etcdctl" ] || unpack_newest_etcd "$build/newest-etcd"
 export LC_ALL=C
-detect_raftd_flags
 
 for ((round = 1; round <= rounds; round++)); do
     for system in raftd etcd; do repeat_if_disturbed "$scratch/results" measure; done

@@ -34,9 +34,7 @@ continue_after_failures() {
 }
 
 released_tests() {
-    local tests_of=$build/$released_tree/scripts/lib/tests-of.sh
-    [ -e "$tests_of" ] || tests_of=$build/$released_tree/scripts/tests-of.sh # before 0.8.0
-    "$tests_of" plain | grep '^tests/e2e/' |
+    "$build/$released_tree/scripts/lib/tests-of.sh" plain | grep '^tests/e2e/' |
         grep -vxFf <(awk '$1 == "omitted" { print "tests/e2e/" $2 ".sh" }' "$top/tests/RELEASED") |
         sed "s,^,$released_tree/,"
 }
