@@ -33,10 +33,9 @@ enum forwarding_outcome {
     FORWARDING_UNKNOWN,   /* no response has arrived, and the request may have been applied */
 
     /* With these outcomes, nothing has been written. */
-    FORWARDING_BAD_BODY,    /* the body is too large, late or malformed */
-    FORWARDING_NO_MEMORY,   /* this member or the leader lacks request memory */
-    FORWARDING_NO_LEADER,   /* no leader has accepted the request */
-    FORWARDING_UNSUPPORTED, /* the leader's release is older than 0.7.0 */
+    FORWARDING_BAD_BODY,  /* the body is too large, late or malformed */
+    FORWARDING_NO_MEMORY, /* this member or the leader lacks request memory */
+    FORWARDING_NO_LEADER, /* no leader has accepted the request */
 };
 
 /* The HTTP API owns this struct, and keeps it until the request has ended. */

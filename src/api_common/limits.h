@@ -33,7 +33,7 @@ constexpr unsigned FORWARD_HTTP_BODY_MAX_BYTES = 64 << 20;
 /* The leader truncates a longer response. Only one that shows many values is that long. */
 constexpr size_t FORWARD_HTTP_RESPONSE_MAX_BYTES = 32 << 20;
 /* A response of up to this size has not been truncated, even if it has no length to prove that, as
- * in HTTP/1.0. A leader with 0.7.0 truncates a response shortly before 16 MiB. */
+ * in HTTP/1.0. */
 constexpr size_t FORWARD_HTTP_RESPONSE_SAFE_BYTES = 15 << 20;
 
 static_assert(FORWARD_HTTP_RESPONSE_SAFE_BYTES < FORWARD_HTTP_RESPONSE_MAX_BYTES, "a truncation is detected");

@@ -14,7 +14,7 @@ import {age, count, list} from './words.js';
 
 const BEHIND_ENTRIES = 1000; // as for /readyz
 const BRIEF_SILENCE_MS = 1000; // as from an election to the first answers
-// The leader's conditions of which healthByLeader tells, also if that is of release 0.3.0.
+// The leader's conditions of which healthByLeader tells.
 const TOLD_AS_HEALTH = ['stores_differ', 'users_differ'];
 
 /** @type {Health} */

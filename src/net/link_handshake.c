@@ -13,7 +13,6 @@
 #include "net/link.h"
 #include "net/link_private.h"
 #include "net/peer_tls.h"
-#include "net/resolver.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -137,35 +136,14 @@ void link_set_expectation(struct link *l, const struct expectation *e)
     l->expectation = e;
 }
 
-static void send_expectation(struct link *l, const struct expectation *e, struct socket_wait w)
+static void describe_expected_member(struct link *l, struct socket_wait w)
 {
     struct bytes out = {.limit = FRAME_GREETING_MAX};
 
-    expectation_encode(e, &out);
-    (void)send_greeting(l, FRAME_EXPECTATION, &out, w);
-}
-
-/* The last address of a name that no longer resolves may now belong to an unrelated server. */
-static bool is_address_current(const char *host)
-{
-    const struct resolver_status status = resolver_status(host);
-
-    return status.error == NULL && status.unresolved_ms < RESOLVER_REFRESH_MS;
-}
-
-/* Sends the expectation in both forms. Release 0.6.0 reads only one frame, which must have the
- * short form. That form has no peer address, so such a server could yield although it is not the
- * expected member. It is therefore sent only to an address that is known to be current. */
-static void describe_expected_member(struct link *l, const char *host, struct socket_wait w)
-{
     if (l->expectation == NULL || l->expectation->name[0] == '\0')
         return;
-    struct expectation short_form = *l->expectation;
-
-    short_form.peer[0] = '\0';
-    if (is_address_current(host))
-        send_expectation(l, &short_form, w);
-    send_expectation(l, l->expectation, w);
+    expectation_encode(l->expectation, &out);
+    (void)send_greeting(l, FRAME_EXPECTATION, &out, w);
 }
 
 enum err link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
@@ -187,7 +165,7 @@ enum err link_open(struct link *l, const struct address *to, const struct hello 
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
         l->keys_refused++;
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER)
-        describe_expected_member(l, to->host, w);
+        describe_expected_member(l, w);
     return link_close_on_error(l, err);
 }
 
@@ -327,10 +305,9 @@ void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms
     const struct socket_wait w = socket_allow_for_distance(l->fd, link_wait(l, timeout_ms));
     enum err err = send_refusal(l, r, w);
 
-    /* The caller may send both forms. The long one comes last, and replaces the short one. */
     if (err == 0)
         err = read_expectation(l, w, out);
-    if (err == 0)
+    if (err == ERR_MALFORMED) /* a member of 0.9.0 first sends a form without the peer address */
         (void)read_expectation(l, w, out);
     link_close(l);
 }

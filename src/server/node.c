@@ -265,8 +265,7 @@ enum err node_open(const struct options *o, struct datadir *d, const struct node
         set_up_disk_space(n);
     if (err == 0)
         err = shared_recover(s, &n->options, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
-    /* An older release, which knows no ballast, may still get such a directory back. */
-    if (err == 0 && !format_upgrade_has_old_store(s))
+    if (err == 0)
         ballast_make(n->ballast);
     s->self.secret = setup->secret;
     memcpy(s->self.about.users, setup->users_hash, sizeof s->self.about.users);
@@ -661,7 +660,6 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
 {
     enum err err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
     struct shared *s = node_lock(n);
-    const bool is_upgraded = format_upgrade_is_within_window(s);
     enum node_news news = NODE_NOTHING;
 
     n->main_signalled = false;
@@ -682,8 +680,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
     }
     node_unlock(n, &s);
     update_identity(n);
-    if (is_upgraded)
-        ballast_make(n->ballast);
+    ballast_make(n->ballast);
     if (news == NODE_NOTHING && clock_now_ms() >= n->conditions_due_ms)
         record_conditions(n);
     return news;

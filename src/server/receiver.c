@@ -72,7 +72,7 @@ static void refuse_other_cluster(struct receiver *r, const struct refusal *refus
 {
     /* A shared client address would not identify the caller. */
     const char *from = strcmp(r->hello.client, r->node->options.client) == 0 ? r->hello.peer : r->hello.client;
-    struct foreign_call call = {.member = r->hello.to, .is_vague = r->hello.version_max < PROTOCOL_VERSION_EXPECTATION};
+    struct foreign_call call = {.member = r->hello.to};
     struct shared *s = NULL;
 
     snprintf(call.from, sizeof call.from, "%s", from[0] != '\0' ? from : "-");
@@ -157,8 +157,15 @@ static enum err deliver_short_frame(struct shared *s, const struct hello *h, enu
         retention_reported(s, clock_now_ms(), h->from, &space);
         return 0;
     }
-    if (type != FRAME_ABOUT || about_decode(payload, &about) != 0)
-        return ERR_MALFORMED; /* so are the frames of the handshake */
+    if (type != FRAME_ABOUT)
+        return ERR_MALFORMED;                 /* so are the frames of the handshake */
+    if (about_decode(payload, &about) != 0) { /* 0.7.0 and 0.8.0 have the same protocol version */
+        log_limited(LOG_LEVEL_ERROR, "peers of old releases",
+                    "a peer runs a release before 0.9.0, so restart it with this version, or this member with its "
+                    "previous release: name=%s",
+                    h->name);
+        return ERR_MALFORMED;
+    }
     peer_record_about(s, h->from, &about);
     return 0;
 }

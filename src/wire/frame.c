@@ -123,20 +123,13 @@ static void walk_about(struct codec *c, struct about *a)
         codec_u64(c, &a->options[i]);
     codec_bool(c, &a->keeps_peer);
     codec_text(c, a->full_name, sizeof a->full_name);
-    codec_bool(c, &(bool){false}); /* release 0.6.0 reads it as "a member is older" */
-    if (c->decoding && c->in.size == 0) {
-        a->leader_priority = OPTIONS_PRIORITY_DEFAULT;
-        a->wants_to_lead = true;
-        return;
-    }
+    codec_bool(c, &(bool){false}); /* unused, but members of 0.9.0 send and expect it */
     codec_u8(c, &a->leader_priority);
     codec_bool(c, &a->wants_to_lead);
     codec_u64(c, &a->chosen_term);
     codec_u64(c, &a->resigned_term);
     for (size_t i = 0; i < RAFT_MEMBERS_MAX; i++)
         codec_u64(c, &a->unreachable[i]);
-    if (c->decoding && c->in.size == 0)
-        return;
     codec_u64(c, &a->quotas);
     c->in.size = 0; /* fields of later versions */
 }
@@ -161,13 +154,10 @@ static void walk_expectation(struct codec *c, struct expectation *e)
     codec_text(c, e->client, sizeof e->client);
     codec_u64(c, &e->created_ns);
     codec_bool(c, &e->is_from_leader);
-    const bool is_long_form = c->decoding ? c->in.size > 0 : e->peer[0] != '\0';
-    if (is_long_form) {
-        codec_text(c, e->peer, sizeof e->peer);
-        codec_u32(c, &e->cluster_token);
-        codec_require(c, e->peer[0] != '\0' && member_address_valid(e->peer));
-    }
+    codec_text(c, e->peer, sizeof e->peer);
+    codec_u32(c, &e->cluster_token);
 
     codec_require(c, member_name_valid(e->name) && member_address_valid(e->client));
+    codec_require(c, e->peer[0] != '\0' && member_address_valid(e->peer));
 }
 CODEC_DEFINE(expectation, walk_expectation)

@@ -35,7 +35,7 @@
 #define FRAME_MAC_HEADER_SIZE 32 /* a header that ends with a MAC */
 
 /* A release supports its own protocol version and that of the preceding release. */
-#define PROTOCOL_VERSION_MIN 6
+#define PROTOCOL_VERSION_MIN 7
 #define PROTOCOL_VERSION_MAX 7 /* each version adds one store format */
 
 enum frame_type {
@@ -129,8 +129,6 @@ struct about {
     uint64_t options[ABOUT_OPTIONS];
     bool keeps_peer;                      /* its hello must not replace its peer address */
     char full_name[MEMBER_FULL_NAME_MAX]; /* etcd's --name if that was shortened, or "" */
-
-    /* Releases before 0.8.0 end here. Such a member has the default priority, and wants to lead. */
     uint8_t leader_priority;
     /* True if the receiver leads with a lower priority, and the sender is ready. */
     bool wants_to_lead;
@@ -141,8 +139,6 @@ struct about {
     raft_term resigned_term;
     /* The voters to which the sender cannot connect. Any item may be 0, for none. */
     raft_id unreachable[RAFT_MEMBERS_MAX];
-
-    /* Release 0.8.0 ends here. Such a member enforces no prefix quotas. */
     uint64_t quotas; /* quota_list_checksum of -max-prefix-size */
 };
 void about_encode(const struct about *in, struct bytes *out);
@@ -159,7 +155,7 @@ enum refusal_reason {
     REFUSAL_NOT_READY, /* the receiver is joining or stopping: try again later */
     REFUSAL_DUPLICATE, /* a second process uses the same member id at another address */
     REFUSAL_SECRET,    /* the secrets differ, only one side has one, or peer TLS failed */
-    REFUSAL_OLD_COPY   /* the sender has lost entries that it had acknowledged; since version 5 */
+    REFUSAL_OLD_COPY   /* the sender has lost entries that it had acknowledged */
 };
 struct refusal {
     enum refusal_reason reason;
@@ -171,16 +167,13 @@ enum err refusal_decode(struct view in, struct refusal *out);
 
 /* A leader or candidate sends this when it connects to a member's address and finds a server of
  * another cluster there. It describes the member that was expected. The other server uses it to
- * decide whether to stop serving clients (server/state/split_brain.h). Releases before 0.6.0
- * neither send nor read this frame. */
-#define PROTOCOL_VERSION_EXPECTATION 6
+ * decide whether to stop serving clients (server/state/split_brain.h). */
 struct expectation {
     char name[MEMBER_NAME_MAX]; /* "" if the sender expected no member */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */
     uint64_t created_ns;        /* when the member was added: ns since 1970 */
     bool is_from_leader;
-    /* The short form of the frame, which is the only one in release 0.6.0, ends here. */
-    char peer[ADDRESS_MAX]; /* the member's peer address; "" in the short form */
+    char peer[ADDRESS_MAX]; /* the member's peer address */
     uint32_t cluster_token; /* a checksum of the sender's --initial-cluster-token, or 0 */
 };
 void expectation_encode(const struct expectation *in, struct bytes *out);

@@ -418,9 +418,9 @@ static size_t change(const struct recorder *r, uint8_t *data, size_t size)
     if (!frame_has_magic(data))
         return size;
     if (r->change == LOWER_HELLO && data[4] == FRAME_HELLO)
-        data[FRAME_MAC_HEADER_SIZE + 2] = PROTOCOL_VERSION_MIN;
+        data[FRAME_MAC_HEADER_SIZE + 2] = PROTOCOL_VERSION_MAX - 1;
     if (r->change == LOWER_WELCOME && data[4] == FRAME_WELCOME)
-        data[FRAME_MAC_HEADER_SIZE] = PROTOCOL_VERSION_MIN;
+        data[FRAME_MAC_HEADER_SIZE] = PROTOCOL_VERSION_MAX - 1;
     if (r->change == ADD_TO_WELCOME && data[4] == FRAME_WELCOME)
         size += raw_frame(FRAME_REFUSED, view_of_text("x"), data + size);
     return size;

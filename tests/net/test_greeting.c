@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "base/checksum.h"
 #include "base/clock.h"
 #include "two_ends.h"
 
@@ -22,6 +23,15 @@ static enum err accept_bytes(const void *data, size_t size, int timeout_ms)
     socket_close(client);
     link_free(l);
     return err;
+}
+
+static void send_frame(int fd, enum frame_type type, struct view payload)
+{
+    uint8_t header[FRAME_HEADER_SIZE];
+
+    frame_header_encode(type, (uint32_t)payload.size, checksum(payload.data, payload.size, 0), header);
+    loopback_send(fd, header, sizeof header);
+    loopback_send(fd, payload.data, payload.size);
 }
 
 START_TEST(a_greeting_identifies_both_ends)
@@ -59,6 +69,31 @@ START_TEST(a_refused_greeting_has_a_reason)
     host_join(&h);
     ck_assert(!link_is_open(h.link));
     end_pair(&h, l);
+}
+END_TEST
+
+/* Release 0.9.0 sends it before the whole one. */
+START_TEST(a_short_expectation_is_skipped)
+{
+    const struct expectation sent = {.name = "one", .peer = "a:1"};
+    const struct hello hello = a_hello();
+    bytes_auto_t greeting = {.limit = FRAME_GREETING_MAX}, whole = {.limit = FRAME_GREETING_MAX};
+    struct link *l = link_new();
+    struct expectation received = {};
+    int client, server;
+
+    hello_encode(&hello, &greeting);
+    expectation_encode(&sent, &whole);
+    loopback_pair(&client, &server);
+    send_frame(client, FRAME_HELLO, bytes_view(&greeting));
+    send_frame(client, FRAME_EXPECTATION,
+               view_of(whole.data, whole.size - sizeof sent.cluster_token - strlen(sent.peer) - sizeof(uint32_t)));
+    send_frame(client, FRAME_EXPECTATION, bytes_view(&whole));
+    ck_assert_int_eq(link_accept(l, server, NULL, WAIT, &(struct hello){}), 0);
+    link_refuse_cluster(l, &(struct refusal){.reason = REFUSAL_CLUSTER}, WAIT, &received);
+    ck_assert_str_eq(received.peer, sent.peer);
+    socket_close(client);
+    link_free(l);
 }
 END_TEST
 
@@ -154,7 +189,7 @@ START_TEST(a_slow_hello_does_not_extend_the_deadline)
 }
 END_TEST
 
-TEST_MAIN("greeting", a_greeting_identifies_both_ends, a_refused_greeting_has_a_reason,
+TEST_MAIN("greeting", a_greeting_identifies_both_ends, a_refused_greeting_has_a_reason, a_short_expectation_is_skipped,
           a_welcome_from_another_or_with_another_version_is_malformed, an_unanswered_hello_times_out,
           a_connection_must_begin_with_a_hello, large_frames_are_refused_before_the_greeting,
           a_slow_hello_does_not_extend_the_deadline)

@@ -121,12 +121,12 @@ START_TEST(a_silent_member_delays_the_format_upgrade)
 }
 END_TEST
 
-START_TEST(the_predecessor_is_welcome_until_the_format_upgrade)
+/* With an empty store, or one before format 8, release 0.9.0 also offers version 6. */
+START_TEST(the_predecessor_is_welcome_before_and_after_the_format_upgrade)
 {
     lead(8, 8);
-    ck_assert_int_eq(refusal_of(6, 6), 0);
-    ck_assert_int_eq(refusal_of(5, 6), 0); /* its store is still empty */
-    ck_assert_int_eq(refusal_of(5, 5), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(6, 7), 0);
+    ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
     pass(2 * WAIT_MS, 3);
     member_reopen(&m);
     ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
@@ -141,7 +141,7 @@ START_TEST(a_server_of_this_version_may_join_in_the_newest_format)
 {
     ck_assert_uint_eq(format_upgrade_format_of_protocol(PROTOCOL_VERSION_MAX), KV_STORE_FORMAT);
     ck_assert_uint_eq(format_upgrade_min_protocol(KV_STORE_FORMAT), PROTOCOL_VERSION_MAX);
-    ck_assert_uint_eq(format_upgrade_format_of_protocol(PROTOCOL_VERSION_MIN), KV_STORE_FORMAT - 1);
+    ck_assert_uint_eq(format_upgrade_format_of_protocol(PROTOCOL_VERSION_MIN - 1), 0);
     ck_assert_uint_eq(format_upgrade_min_protocol(KV_STORE_FORMAT - 1), PROTOCOL_VERSION_MIN);
 }
 END_TEST
@@ -167,9 +167,9 @@ START_TEST(no_earlier_release_is_welcome_before_its_format_upgrade)
 {
     lead_format(6, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
     ck_assert_int_eq(refusal_of(6, 7), 0);
-    ck_assert_int_eq(refusal_of(6, 6), 0); /* it has upgraded its format, so this member lags */
+    ck_assert_int_eq(refusal_of(7, 7), 0);
     ck_assert(!says_too_old());
-    ck_assert_int_eq(refusal_of(5, 6), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
     ck_assert(says_too_old());
     ck_assert_int_eq(refusal_of(5, 5), REFUSAL_VERSION);
     ck_assert_int_eq(refusal_of(1, 2), REFUSAL_VERSION);
@@ -212,7 +212,8 @@ END_TEST
 
 TEST_MAIN("format upgrade", the_format_upgrade_waits_until_all_take_the_format,
           the_last_member_has_a_whole_wait_to_go_back, a_silent_member_delays_the_format_upgrade,
-          the_predecessor_is_welcome_until_the_format_upgrade, a_server_of_this_version_may_join_in_the_newest_format,
+          the_predecessor_is_welcome_before_and_after_the_format_upgrade,
+          a_server_of_this_version_may_join_in_the_newest_format,
           a_majority_changes_over_at_once_and_before_any_other_command,
           no_earlier_release_is_welcome_before_its_format_upgrade,
           a_new_member_of_a_cluster_that_is_too_old_asks_for_its_removal,

@@ -72,9 +72,7 @@ START_TEST(a_new_cluster_yields_only_to_a_caller_that_means_it)
         {"another token", NEVER, 1, {.expected = {"n1", "own:1", .peer = "localhost:2", .cluster_token = 2}}},
         {"a namesake", NEVER, 0, {.expected = {"n1", "x:1", .peer = "127.0.0.2:2"}}},
         {"a follower", NEVER, 0, {.member = 9}},
-        {"its predecessor in 0.6.0", ALWAYS, 0, {.expected = {"x", .client = "own:1"}}},
-        {"a namesake in 0.6.0", AT_FIRST_START, 0, {.expected = {"n1", .client = "x:1"}}},
-        {"release 0.5.0", AT_FIRST_START, 0, {.is_vague = true}},
+        {"a vague caller", AT_FIRST_START, 0, {.is_vague = true}},
     };
 
     open_cluster_of(1);

@@ -201,17 +201,8 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
 
     bytes_init(&b, FRAME_GREETING_MAX);
     about_encode(&a, &b);
-    const size_t size_in_0_8 = b.size - sizeof a.quotas;
-    const size_t size_in_0_7 = size_in_0_8 - 18 - sizeof a.unreachable;
-    for (size_t size = 0; size < b.size; size++) {
-        const bool is_released = size == size_in_0_7 || size == size_in_0_8;
-
-        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), is_released ? 0 : ERR_MALFORMED);
-    }
-    ck_assert_uint_eq(back.quotas, 0);
-    ck_assert_int_eq(about_decode(view_of(b.data, size_in_0_7), &back), 0);
-    ck_assert_uint_eq(back.leader_priority, 50);
-    ck_assert(back.wants_to_lead);
+    for (size_t size = 0; size < b.size; size++)
+        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), ERR_MALFORMED);
     bytes_append(&b, "of a later version", 18);
     ck_assert_int_eq(about_decode(bytes_view(&b), &back), 0);
     ck_assert_str_eq(back.version, "1.2?");

@@ -109,9 +109,6 @@ static void respond(struct http_request *request, enum forwarding_outcome outcom
     case FORWARDING_NO_LEADER:
         refuse(x, SERVICE_NO_LEADER);
         break;
-    case FORWARDING_UNSUPPORTED:
-        redirect(x);
-        break;
     }
 }
 

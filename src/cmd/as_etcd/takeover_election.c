@@ -211,8 +211,6 @@ static bool has_linked_back(const struct election *e, const struct takeover_repo
     for (unsigned i = 0; i < r->linked_count; i++)
         if (r->linked[i] == e->view.self.log.member)
             return true;
-    if (!r->reports_links) /* release 0.6.0 */
-        return true;
     return r->log.member == 0; /* a server that has left the election polls nobody */
 }
 

@@ -134,11 +134,6 @@ static void take_failure(const struct round *r, struct member_request *m, uint64
 {
     const struct http_response *response = &r->client->response;
 
-    if (response->status == HTTP_METHOD_NOT_ALLOWED) {
-        m->result = RESULT_UNSUPPORTED;
-        why_printf(&m->why, "it runs raftd 0.8.0 or earlier, which cannot write a backup on request: upgrade it");
-        return;
-    }
     if (response->status == HTTP_NOT_FOUND) {
         m->result = RESULT_UNSUPPORTED;
         why_printf(&m->why, "the server at its address has no route for scheduled backups");

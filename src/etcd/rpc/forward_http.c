@@ -112,8 +112,6 @@ static enum forwarding_outcome outcome_of(const struct rpc *r)
         return FORWARDING_NO_MEMORY;
     if (r->status == GRPC_UNAVAILABLE)
         return FORWARDING_NO_LEADER;
-    if (r->status == GRPC_UNIMPLEMENTED)
-        return FORWARDING_UNSUPPORTED;
     return FORWARDING_UNKNOWN;
 }
 

@@ -20,7 +20,7 @@
  * permissions before it does anything else. */
 bool rpc_may(struct rpc *r, enum permission_type permission, struct view key, struct view range_end);
 /* Like rpc_may, for the calls that etcd reserves for root, such as Compact and Defragment. Every
- * user in the users file is allowed, as in releases up to 0.3.0. The handler may check further
+ * user in the users file is allowed. The handler may check further
  * permissions itself. */
 bool rpc_may_maintain(struct rpc *r);
 /* These note the reason of a denial for the log, for a handler that rejects a user without rpc_may.

@@ -152,7 +152,7 @@ static enum err check_cluster(const struct join_request *j, struct address *to, 
     if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
         return auth_mode_check(member.required_auth, j->options, why);
     return why_set(why, ERR_REFUSED,
-                   "%s runs a release before 0.6.0, whose cluster this version cannot join: upgrade its members first",
+                   "%s runs a release before 0.9.0, whose cluster this version cannot join: upgrade its members first",
                    address_format(to, at, sizeof at));
 }
 
@@ -244,8 +244,7 @@ static enum err attempt(const struct join_request *j, struct address to, raft_ti
         return ERR_NOT_FOUND;
     if (status == 404 && j->mode == JOIN_CLAIM)
         return why_set(why, ERR_REFUSED,
-                       "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs, and all "
-                       "members must run raftd 0.6.0 or later",
+                       "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs",
                        address_format(&to, at, sizeof at));
     if (status == 401 && j->options->profile == PROFILE_RAFTD) /* its text is for clients */
         return refuse_secret(j, c.to, why);

@@ -61,8 +61,7 @@ enum err join_await_member(const struct join_request *j, uint64_t cluster);
 enum err join_run(const struct join_request *j, struct identity *out, struct why *why);
 
 /* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
- * 0, and join_identify reports the reason in its argument `why`. `name` and `peer` may be "", and
- * `peer` is always "" for a server of an earlier version. */
+ * 0, and join_identify reports the reason in its argument `why`. `name` and `peer` may be "". */
 struct join_self {
     /* The newest protocol version that the server supports; 0 if not reported. */
     uint64_t protocol;
@@ -75,14 +74,12 @@ struct join_self {
      * join_identify's argument `forming`, where NULL matches any list. If this field is false,
      * join_identify reports the reason in its argument `why`. */
     bool free;
-    /* True if the server would reject an invitation to join another cluster. Earlier versions do
-     * not report this. */
+    /* True if the server would reject an invitation to join another cluster. */
     bool refuses;
     bool failed_peer_tls;
-    bool is_silent; /* true if nothing responded */
-    bool is_etcd;   /* true if the server is etcd; `id` is then 0 */
-    /* True if the server has a leader. Releases before 0.6.0 do not report this. */
-    bool is_serving;
+    bool is_silent;  /* true if nothing responded */
+    bool is_etcd;    /* true if the server is etcd; `id` is then 0 */
+    bool is_serving; /* true if the server has a leader */
     enum auth_mode required_auth;
 };
 enum join_port { JOIN_PEER_PORT, JOIN_ANY_PORT };

@@ -105,8 +105,7 @@ static enum err decode(struct view body, struct takeover_report *out)
                                     .vote = decode_log(json_object_get(json, "vote")),
                                     .has_cluster = json_is_true(json_object_get(json, "has_cluster")),
                                     .has_failed_check = json_is_true(json_object_get(json, "failed_check")),
-                                    .needed_mib = number_of(json_object_get(json, "needed_mib")),
-                                    .reports_links = json_object_get(json, "linked") != NULL};
+                                    .needed_mib = number_of(json_object_get(json, "needed_mib"))};
     out->unstarted_count = decode_ids(unstarted, out->unstarted);
     out->linked_count = decode_ids(json_object_get(json, "linked"), out->linked);
     return 0;

@@ -30,8 +30,7 @@ struct takeover_report {
     bool is_importing;
     bool has_failed_check; /* true if its data or its disk has failed a check of its rehearsal */
     uint64_t needed_mib;   /* the disk space that its data needs on each member, or 0 */
-    /* The members to which it has opened a peer link. Release 0.6.0 does not report them. */
-    bool reports_links;
+    /* The members to which it has opened a peer link. */
     unsigned linked_count;
     raft_id linked[RAFT_MEMBERS_MAX];
     /* Set by the receiver, unless links have been opened in both directions. */

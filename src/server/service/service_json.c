@@ -86,13 +86,11 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
         !take_text(object, "replaces", out->replaces, sizeof out->replaces, why))
         return false;
     out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
-    if (out->id != 0)
-        /* Release 0.1.0 names none. */
+    if (out->id != 0) /* a server that names no version is too old */
         out->protocol = (uint64_t)MAX(protocol, 1);
     out->takes_id = out->id != 0 && json_is_true(json_object_get(object, "takes_id"));
     out->rejoins = json_is_true(json_object_get(object, "rejoin"));
-    /* With "rejoin", "waits" means nothing; release 0.3.0 sends both. */
-    out->waits = json_is_true(json_object_get(object, "waits")) && !out->rejoins;
+    out->waits = json_is_true(json_object_get(object, "waits"));
     if (out->rejoins && out->id == 0)
         return refuse("id", "given with \"rejoin\"", why);
     if (out->profile == PROFILES)

@@ -453,7 +453,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->name, self.name, sizeof c->name);
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
-    c->protocol = self.id != 0 ? MAX(self.protocol, 1) : 0; /* release 0.1.0 names none */
+    c->protocol = self.id != 0 ? MAX(self.protocol, 1) : 0; /* one that names none is too old */
     struct invitee invitee = {.peer = c->dry_run ? "" : self.peer};
     LIST_INSERT_HEAD(&a->s->join_policy.invitees, &invitee, link);
     code = invite(a, c, a->s->self.has_peer_tls ? self.at : to);

@@ -10,7 +10,7 @@
 #include "store/kv/kv_store.h"
 #include "wire/frame.h"
 
-static_assert(FORMAT_WINDOW_MIN + 1 == KV_STORE_FORMAT, "the upgrade window has two formats");
+static_assert(FORMAT_WINDOW_MIN + 1 >= KV_STORE_FORMAT, "the upgrade window has at most two formats");
 
 /* ---- before the window ---- */
 
@@ -24,13 +24,12 @@ bool format_upgrade_has_old_store(const struct shared *s)
     return !format_upgrade_is_within_window(s) && s->store.published > 0;
 }
 
-/* A leader of 0.6.0 adds a new member before its format upgrade, too, and then waits for it in
- * vain. */
+/* A new member has no previous release to go back to. */
 static const char *way_back(const struct shared *s)
 {
     if (!format_upgrade_has_old_store(s))
-        return "remove this member, which blocks that format upgrade, and add it again afterwards";
-    return "restart this member with its previous release and upgrade to store format 7 first";
+        return "remove this member, and add it again afterwards";
+    return "restart this member with its previous release";
 }
 
 /* An earlier release offers the versions of the protocol that go with its store's format. If this
@@ -40,10 +39,12 @@ bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h)
 {
     if (format_upgrade_is_within_window(s) || h->version_min >= PROTOCOL_VERSION_MIN)
         return false;
+    if (h->version_max >= PROTOCOL_VERSION_MAX)
+        return false;
     if (h->cluster != s->self.cluster)
         return false; /* it is refused for that */
     if (conditions_raise(&s->conditions, CONDITION_CLUSTER_TOO_OLD,
-                         "member %s runs a release before 0.7.0 on a store format before 7, so this member "
+                         "member %s runs a release before 0.9.0, so this member "
                          "waits and leaves its data unchanged; start all members with this version, or %s",
                          h->name, way_back(s)))
         log_error("%s", s->conditions.messages[CONDITION_CLUSTER_TOO_OLD].text);
@@ -83,7 +84,9 @@ static bool has_server(const struct shared *s, raft_id id)
 
 bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id)
 {
-    if (s->format_upgrade.format != FORMAT_WINDOW_MIN || !has_server(s, id))
+    if (s->format_upgrade.format >= KV_STORE_FORMAT || !format_upgrade_is_within_window(s))
+        return false;
+    if (!has_server(s, id))
         return false;
     if (!raft_is_leader(s->raft) && id != raft_leader(s->raft))
         return false;
@@ -147,7 +150,7 @@ unsigned format_upgrade_poll(struct shared *s, raft_time now)
     s->format_upgrade.poll_at = now + FORMAT_UPGRADE_POLL_MS;
     if (format_upgrade_is_within_window(s))
         return inspect_members(s, now);
-    /* Only members of this release have acknowledged the entry that this leader has applied. */
+    /* All members that have acknowledged the entry that this leader has applied support it. */
     return KV_STORE_FORMAT;
 }
 
@@ -169,19 +172,19 @@ void format_upgrade_record_format(struct shared *s, unsigned format)
 
 /* Each store format has its own version of the protocol, whose number is lower by this much. */
 #define FORMAT_AHEAD_OF_PROTOCOL 1u
-static_assert(PROTOCOL_VERSION_MIN + FORMAT_AHEAD_OF_PROTOCOL == FORMAT_WINDOW_MIN,
+static_assert(PROTOCOL_VERSION_MIN + FORMAT_AHEAD_OF_PROTOCOL >= FORMAT_WINDOW_MIN,
               "members connect only to releases within the upgrade window");
 static_assert(PROTOCOL_VERSION_MAX + FORMAT_AHEAD_OF_PROTOCOL == KV_STORE_FORMAT,
               "a peer's protocol version shows whether it supports the newest format");
 
 uint16_t format_upgrade_min_protocol(unsigned format)
 {
-    return (uint16_t)(PROTOCOL_VERSION_MIN + MAX(format, FORMAT_WINDOW_MIN) - FORMAT_WINDOW_MIN);
+    return (uint16_t)(MAX(format, PROTOCOL_VERSION_MIN + FORMAT_AHEAD_OF_PROTOCOL) - FORMAT_AHEAD_OF_PROTOCOL);
 }
 
 unsigned format_upgrade_format_of_protocol(uint64_t version)
 {
     if (version < PROTOCOL_VERSION_MIN)
         return 0;
-    return FORMAT_WINDOW_MIN + (unsigned)MIN(version, PROTOCOL_VERSION_MAX) - PROTOCOL_VERSION_MIN;
+    return (unsigned)MIN(version, PROTOCOL_VERSION_MAX) + FORMAT_AHEAD_OF_PROTOCOL;
 }

@@ -3,23 +3,22 @@
  * An entry raises the format (COMMAND_FORMAT), so all stores are equal at each index, regardless of
  * when their members were upgraded.
  *
- * The upgrade window has two formats: that of this release, and that of the previous release. On
+ * The upgrade window has the newest format, and at most one more that the previous release has. On
  * the older format, members of both releases serve together, and each member can be downgraded. The
  * leader proposes the format upgrade when all members, including learners, have supported the new
  * format for a minute and are responding.
  *
- * If the format is older than the window, a member does not connect to members of an earlier
- * release. A leader can therefore be elected only when a majority runs this release. That leader
- * proposes the format upgrade before any other command. Until a majority runs this release, the
- * member neither votes nor appends entries, so it can still be downgraded to its earlier
- * release. */
+ * If the format is older than the window, a member connects only to members that support the newest
+ * format. A leader can therefore be elected only when a majority supports it. That leader proposes
+ * the format upgrade before any other command. Until then, the member neither votes nor appends
+ * entries, so it can still be downgraded to its earlier release. */
 #ifndef SERVER_STATE_FORMAT_UPGRADE_H
 #define SERVER_STATE_FORMAT_UPGRADE_H
 
 #include "raft/raft.h"
 #include "wire/metadata.h"
 
-#define FORMAT_WINDOW_MIN FORMAT_PACKED /* the format of the previous release, 0.6.0 */
+#define FORMAT_WINDOW_MIN FORMAT_PACKED /* the oldest on which the previous release serves */
 
 struct hello;
 struct shared;
@@ -52,10 +51,9 @@ bool format_upgrade_is_within_window(const struct shared *s);
 /* Returns whether the store is not empty and has a format older than the window. */
 bool format_upgrade_has_old_store(const struct shared *s);
 /* Returns whether a peer must be rejected as too old. `h` is the peer's hello, the first frame of
- * its handshake. A peer is too old if it runs an earlier release, and both its store and this
- * member's store have a format older than the upgrade window. The peer's format is inferred from
- * the protocol versions in `h`. If the peer is too old, the function also raises a condition that
- * states the remedy. */
+ * its handshake. A peer is too old if this member's store is older than the upgrade window, unless
+ * the protocol versions in `h` show that the peer supports the newest format, or that its store is
+ * within the window. If it is too old, the function raises a condition that states the remedy. */
 bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h);
 
 /* format_upgrade_due returns the time at which the timer task must call format_upgrade_poll. That
@@ -72,9 +70,9 @@ void format_upgrade_record_format(struct shared *s, unsigned format);
 bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id);
 bool format_upgrade_may_be_in_log(const struct shared *s); /* but not applied; for the leader */
 
-/* format_upgrade_min_protocol returns the first version of the peer protocol that supports
- * `format`. format_upgrade_format_of_protocol is its inverse, and returns 0 for a version older
- * than the window. */
+/* format_upgrade_min_protocol returns the first supported version of the peer protocol that has
+ * `format`. format_upgrade_format_of_protocol returns the newest format of a version, or 0 if that
+ * version is too old. */
 uint16_t format_upgrade_min_protocol(unsigned format);
 unsigned format_upgrade_format_of_protocol(uint64_t version);
 

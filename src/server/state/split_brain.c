@@ -94,20 +94,16 @@ static enum evidence weigh(const struct shared *s, const struct foreign_call *ca
 {
     const struct expectation *e = &call->expected;
     const uint32_t token = s->split_brain.cluster_token;
-    const bool is_from_0_6 = e->name[0] != '\0' && e->peer[0] == '\0';
-    const bool has_client = address_texts_match(e->client, s->self.client);
-    /* Release 0.6.0 sends only the client address. */
-    const bool has_address = is_from_0_6 ? has_client : address_texts_match(e->peer, s->self.peer);
 
     /* Only a first start needs the token, so either side may have dropped the flag. */
     if (token != 0 && e->cluster_token != 0 && token != e->cluster_token)
         return EVIDENCE_NONE;
-    if (has_address)
+    if (address_texts_match(e->peer, s->self.peer))
         return e->created_ns < created_ns(s) ? EVIDENCE_STRONG : EVIDENCE_WEAK;
     /* After MemberUpdate, the flags of a wiped member may still have its earlier peer address. */
-    if (has_client)
+    if (address_texts_match(e->client, s->self.client))
         return EVIDENCE_WEAK;
-    if (is_from_0_6 || call->is_vague)
+    if (call->is_vague)
         return EVIDENCE_WEAK;
     return EVIDENCE_NONE;
 }

@@ -3,7 +3,7 @@
 # 0.5.0. One member is upgraded too early, and goes back. Then all are stopped, and two are
 # started with this version, of which one needs a snapshot of the old store.
 . "$(dirname "$0")/lib.sh"
-has_release 0.6.0 || skip "the git history has no release 0.6.0"
+has_release 0.5.0 || skip "the git history has no release 0.5.0"
 if [ $# -eq 0 ]; then
     "$0" 0.1.0 &
     first=$!
@@ -31,9 +31,9 @@ says_too_old() {
     look 3 /status && [[ $body =~ cluster_too_old.*start\ all\ members\ with\ this\ version ]]
 }
 
-# The names of all files; identity, term, vote, log and store.
+# Identity, term, vote, log and store.
 contents_of_3() {
-    (cd "$dir/node.3" && find . | sort && cksum raftd log/data.mdb log/journal kv/data.mdb)
+    (cd "$dir/node.3" && cksum raftd log/data.mdb log/journal kv/data.mdb)
 }
 
 # too_early WHAT: member 3, which is stopped, runs this version for a while.
@@ -80,20 +80,12 @@ fi
 stop 3
 too_early "$1"
 check "its log says so, too" grep -q 'start all members with this version' "$dir/node.3.log"
-matches "a new server does not join" 'release before 0.6.0' \
+matches "a new server does not join" 'release before 0.9.0' \
     "$(refusal_of "$new" 4 "$dir/node.4" -name n4 -join "localhost:$(port 1)")"
 look 1 /cluster
 check "and is not listed" test "${body/\"n4\"/}" = "$body"
 [ "$1" != 0.3.0 ] || hides_hash
 run "$old" 3
-if [ "$1" = 0.5.0 ]; then
-    build_release 0.6.0
-    run "$build/released/0.6.0/raftd" 1
-    run "$build/released/0.6.0/raftd" 2
-    stop 3
-    too_early "0.6.0 before its format upgrade"
-    run "$old" 3
-fi
 
 # ---- all at once ----
 
@@ -113,7 +105,6 @@ for n in 1 3; do
     eventually "member $n is ready" 30 ready $n
     check "with the new format, although member 2 is down" shows $n '"format":8'
 done
-eventually "it makes its ballast after the format upgrade" 10 test -s "$dir/node.3/ballast"
 check "member 3 has got a snapshot" grep -q 'snapshot' "$dir/node.3.log"
 answers PUT 3 '/db/timed?ttl=1h' 201 -L -d 1
 run "$new" 2
