@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/address.h"
 #include "base/check.h"
@@ -125,17 +124,14 @@ static void respond_to_question(const struct subcommand *table, const struct use
 
 /* ---- wrong options ---- */
 
-/* In `put key "$value"` a value such as -h or -j would pass for -help or -json, and the key would
- * keep its old value or get an empty one. */
+/* In `put key "$value"`, the value may begin with a dash. */
 static void refuse_doubtful_value(const struct subcommand *named, const struct user_input *typed)
 {
-    if (named == NULL || typed->possible_operand == NULL || (named->traits & READS_INPUT) == 0)
-        return;
-    if (typed->after_dashes[0] != NULL) /* that is the value */
+    if (named == NULL || typed->wrong == NULL || (named->traits & READS_INPUT) == 0)
         return;
     if (typed->word_count - words_in_name(named) == named->min_operands)
         errx(EXIT_USAGE, "write -- before a value that begins with a dash, or write the option in full: %s",
-             typed->possible_operand);
+             typed->wrong);
 }
 
 static void describe_unknown_option(const struct subcommand *named, const char *word)
@@ -222,17 +218,6 @@ static void take_operands(const struct subcommand *named, struct user_input *typ
     args->operands[args->operand_count] = NULL;
     if (runs_command(named, typed) && typed->after_dashes[0] != NULL)
         args->command = typed->after_dashes;
-}
-
-/* In release 0.2.0 -to was short for -token-file, and scripts may use it so. */
-static void keep_meaning_of_to(const struct subcommand *s, struct user_input *typed)
-{
-    const char *value = typed->values[OPTION_TO];
-
-    if (value == NULL || subcommand_takes(s, OPTION_TO) || access(value, F_OK) != 0)
-        return;
-    typed->values[OPTION_TOKEN_FILE] = value;
-    typed->values[OPTION_TO] = NULL;
 }
 
 /* The name of a required operand in the usage: its nth word that begins with a capital and does not
@@ -500,7 +485,6 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     }
     take_operands(named, &typed, args);
     const struct subcommand *form = choose_form(table, named, &typed, args);
-    keep_meaning_of_to(form, &typed);
     login_resolve_options(form, &typed);
     check_options(table, form, &typed);
     args->name = form->name;

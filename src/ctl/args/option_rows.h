@@ -8,46 +8,39 @@
 
 /* The global options, which every subcommand accepts. OPTION_VERSION is the last of them. */
 OPTION(OPTION_SERVERS, KIND_TEXT, servers, "servers", "HOST:PORT,...", .text = "default: localhost:4001",
-       .variable = "RAFTCTL_SERVERS", .keeps_abbreviations = true, .default_text = "localhost")
+       .variable = "RAFTCTL_SERVERS", .default_text = "localhost")
 OPTION(OPTION_TOKEN_FILE, KIND_TEXT, token_file, "token-file", "FILE", .text = "authenticate with this token",
-       .variable = "RAFTCTL_TOKEN_FILE", .keeps_abbreviations = true)
+       .variable = "RAFTCTL_TOKEN_FILE")
 /* -user before the subcommand; see login.h. */
 OPTION(OPTION_LOGIN, KIND_TEXT, login, "user", "NAME", .text = "log in as this user, with a password",
-       .variable = "RAFTCTL_USER", .keeps_abbreviations = true)
+       .variable = "RAFTCTL_USER")
 OPTION(OPTION_PASSWORD_FILE, KIND_TEXT, password_file, "password-file", "FILE", .text = "read the password from FILE",
        .variable = "RAFTCTL_PASSWORD_FILE")
-OPTION(OPTION_CA, KIND_TEXT, ca_file, "ca", "FILE", .text = "use TLS and trust this CA", .variable = "RAFTCTL_CA",
-       .keeps_abbreviations = true)
+OPTION(OPTION_CA, KIND_TEXT, ca_file, "ca", "FILE", .text = "use TLS and trust this CA", .variable = "RAFTCTL_CA")
 OPTION(OPTION_CERT, KIND_TEXT, cert_file, "cert", "FILE", .text = "client certificate", .variable = "RAFTCTL_CERT")
 OPTION(OPTION_KEY, KIND_TEXT, key_file, "key", "FILE", .text = "private key, if not in -cert",
-       .variable = "RAFTCTL_KEY", .keeps_abbreviations = true)
+       .variable = "RAFTCTL_KEY")
 OPTION(OPTION_TIMEOUT, KIND_TIME, timeout_ms, "timeout", "TIME", .text = "how long to retry; default: 10s",
-       .variable = "RAFTCTL_TIMEOUT", .keeps_abbreviations = true, .default_text = "10s")
-OPTION(OPTION_JSON, KIND_FLAG, json, "json", .text = "print JSON", .variable = "RAFTCTL_JSON",
-       .keeps_abbreviations = true)
-OPTION(OPTION_HELP, KIND_FLAG, help, "help", .text = "print the usage, or the subcommand's help",
-       .keeps_abbreviations = true)
-OPTION(OPTION_VERSION, KIND_FLAG, version, "version", .text = "print the version of raftctl",
-       .keeps_abbreviations = true)
+       .variable = "RAFTCTL_TIMEOUT", .default_text = "10s")
+OPTION(OPTION_JSON, KIND_FLAG, json, "json", .text = "print JSON", .variable = "RAFTCTL_JSON")
+OPTION(OPTION_HELP, KIND_FLAG, help, "help", .text = "print the usage, or the subcommand's help")
+OPTION(OPTION_VERSION, KIND_FLAG, version, "version", .text = "print the version of raftctl")
 
 /* The options that a subcommand accepts only if its row in raftctl.c lists them. */
-OPTION(OPTION_PREFIX, KIND_TEXT, prefix, "prefix", "PREFIX", .text = "select the keys with this prefix",
-       .keeps_abbreviations = true)
+OPTION(OPTION_PREFIX, KIND_TEXT, prefix, "prefix", "PREFIX", .text = "select the keys with this prefix")
 OPTION(OPTION_OPTIONAL_PREFIX, KIND_LIST, optional_prefixes, "optional-prefix", "PREFIX",
        .text = "like -prefix, but it may have no keys")
 OPTION(OPTION_ALL, KIND_FLAG, all, "all", .text = "select all keys")
 OPTION(OPTION_AT, KIND_WHEN, at, "at", "WHEN", .text = "read at this revision or time")
 OPTION(OPTION_TO, KIND_WHEN, to, "to", "WHEN", .text = "the revision or time to revert to")
-OPTION(OPTION_STALE, KIND_FLAG, stale, "stale", .text = "read from one member; needs no quorum, may be stale",
-       .keeps_abbreviations = true)
+OPTION(OPTION_STALE, KIND_FLAG, stale, "stale", .text = "read from one member; needs no quorum, may be stale")
 OPTION(OPTION_FROM, KIND_TEXT, from, "from", "FILE", .text = "read from this backup instead of the cluster")
 OPTION(OPTION_FORMAT, KIND_WORD, format, "format", "FORMAT", .text = "env, json, yaml, properties, consul or etcd",
        .choices = "env json yaml properties consul etcd")
 OPTION(OPTION_DOCUMENT, KIND_NUMBER, document, "document", "N", .text = "the document to import; the first is 1")
 OPTION(OPTION_GITIGNORE, KIND_FLAG, gitignore, "gitignore", .text = "skip the files that git ignores")
 OPTION(OPTION_NO_GITIGNORE, KIND_FLAG, no_gitignore, "no-gitignore", .text = "include the files that git ignores")
-OPTION(OPTION_EXCLUDE, KIND_LIST, excludes, "exclude", "GLOB", .text = "skip matching files or keys; repeatable",
-       .keeps_abbreviations = true)
+OPTION(OPTION_EXCLUDE, KIND_LIST, excludes, "exclude", "GLOB", .text = "skip matching files or keys; repeatable")
 OPTION(OPTION_INCLUDE_TTL, KIND_FLAG, include_ttl, "include-ttl", .text = "include keys that have a TTL or a lease")
 OPTION(OPTION_SKIP_TTL, KIND_FLAG, skip_ttl, "skip-ttl", .text = "leave out keys that have a TTL or a lease")
 OPTION(OPTION_ALLOW, KIND_LIST, allowed_names, "allow", "NAME",
@@ -63,17 +56,14 @@ OPTION(OPTION_PRUNE, KIND_FLAG, prune, "prune", .text = "delete the keys or file
 OPTION(OPTION_MISSING, KIND_FLAG, missing, "missing", .text = "restore only the keys that do not exist")
 OPTION(OPTION_IGNORE_BACKUP_AUTH, KIND_FLAG, ignore_backup_auth, "ignore-backup-auth",
        .text = "restore into a cluster with weaker authentication")
-OPTION(OPTION_IN_PARTS, KIND_FLAG, in_parts, "in-parts", .text = "split a change that is too large for one transaction",
-       .keeps_abbreviations = true)
+OPTION(OPTION_IN_PARTS, KIND_FLAG, in_parts, "in-parts", .text = "split a change that is too large for one transaction")
 OPTION(OPTION_TTL, KIND_TIME, ttl_ms, "ttl", "TIME", .text = "the TTL of the key, or the certificate lifetime",
-       .keeps_abbreviations = true, .stage = STAGE_BEFORE_CLIENT)
+       .stage = STAGE_BEFORE_CLIENT)
 OPTION(OPTION_FAIR, KIND_FLAG, fair, "fair", .text = "wait for the lock in the order of arrival")
-OPTION(OPTION_IF_ETAG, KIND_NUMBER, if_etag, "if-etag", "N", .text = "only if the key has this ETag",
-       .keeps_abbreviations = true)
-OPTION(OPTION_IF_ABSENT, KIND_FLAG, if_absent, "if-absent", .text = "only if the key does not exist",
-       .keeps_abbreviations = true)
+OPTION(OPTION_IF_ETAG, KIND_NUMBER, if_etag, "if-etag", "N", .text = "only if the key has this ETag")
+OPTION(OPTION_IF_ABSENT, KIND_FLAG, if_absent, "if-absent", .text = "only if the key does not exist")
 OPTION(OPTION_REVISION, KIND_NUMBER, revision, "revision", "N",
-       .text = "select the changes, or the backup, of this revision", .keeps_abbreviations = true)
+       .text = "select the changes, or the backup, of this revision")
 OPTION(OPTION_SINCE, KIND_WHEN, since, "since", "WHEN", .text = "only changes after this revision or time")
 OPTION(OPTION_UNTIL, KIND_WHEN, until, "until", "WHEN", .text = "only changes up to this revision or time")
 /* -user after the subcommand. */
@@ -86,8 +76,7 @@ OPTION(OPTION_SHOW_SECRETS, KIND_FLAG, show_secrets, "show-secrets",
        .text = "show values, and do not mask passwords and tokens")
 OPTION(OPTION_LIMIT, KIND_NUMBER, limit, "limit", "N", .text = "maximum number of rows", .stage = STAGE_AFTER_CLIENT)
 OPTION(OPTION_DEPTH, KIND_NUMBER, depth, "depth", "N", .text = "levels of directories to show; default: 1")
-OPTION(OPTION_BEFORE, KIND_BEFORE, before, "before", "N", .text = "only changes or backups before this point",
-       .keeps_abbreviations = true)
+OPTION(OPTION_BEFORE, KIND_BEFORE, before, "before", "N", .text = "only changes or backups before this point")
 OPTION(OPTION_SORT, KIND_TEXT, sort, "sort", "ORDER", .text = "sort by requests, bytes or time",
        .choices = "requests bytes time")
 OPTION(OPTION_ONCE, KIND_FLAG, once, "once", .text = "print once, even on a terminal")
@@ -97,10 +86,8 @@ OPTION(OPTION_OUT, KIND_TEXT, out, "out", "FILE", .text = "write the token to th
 OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which other tools can read")
 OPTION(OPTION_KEYS_ONLY, KIND_FLAG, keys_only, "keys-only", .text = "leave out the users, roles and rate limits")
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
-OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload",
-       .keeps_abbreviations = true)
-OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster",
-       .keeps_abbreviations = true)
+OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload")
+OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster")
 OPTION(OPTION_CLUSTER, KIND_NUMBER, cluster, "cluster", "ID", .text = "use only this cluster's files of the archive")
 OPTION(OPTION_VERIFY, KIND_FLAG, verify, "verify", .text = "check every file, and prove every base")
 OPTION(OPTION_EVERY, KIND_TIME, every_ms, "every", "TIME", .text = "close a file of changes after TIME; default: 1m")
@@ -121,8 +108,7 @@ OPTION(OPTION_WRITE_BYTES, KIND_SIZE, write_bytes, "write-bytes", "SIZE",
 OPTION(OPTION_WATCHES, KIND_COUNT, watches, "watches", "N", .text = "maximum number of open watches")
 OPTION(OPTION_WITH_PAUSE, KIND_FLAG, with_pause, "with-pause",
        .text = "with one or two voters, accept that the cluster pauses")
-OPTION(OPTION_YES, KIND_FLAG, yes, "yes", .text = "do not ask for confirmation", .keeps_abbreviations = true)
+OPTION(OPTION_YES, KIND_FLAG, yes, "yes", .text = "do not ask for confirmation")
 OPTION(OPTION_DRY_RUN, KIND_FLAG, dry_run, "dry-run", .text = "only show what would be done")
 OPTION(OPTION_CHECK, KIND_FLAG, check, "check", .text = "change nothing, and exit with 1 if keys differ")
-OPTION(OPTION_FORCE, KIND_FORCE, forced, "force", .text = "accept one problem; -force=NAME,... names several",
-       .keeps_abbreviations = true)
+OPTION(OPTION_FORCE, KIND_FORCE, forced, "force", .text = "accept one problem; -force=NAME,... names several")

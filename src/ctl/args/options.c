@@ -1,8 +1,7 @@
-/* The table of raftctl's options, and the reading of its words. getopt cannot do that: with it,
- * each new option takes abbreviations away that scripts may use. */
+/* The table of raftctl's options, and the reading of its words. getopt would accept abbreviations,
+ * whose meaning changes with each new option. */
 #include "ctl/args/options.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,45 +48,13 @@ struct view option_name_in(const char *word)
     return view_of(name, strcspn(name, "="));
 }
 
-/* OPTION_NONE: it is the name of none, and the beginning of none or of several. */
+/* Returns OPTION_NONE if no option has that name. */
 static enum option_id find_option(struct view name)
 {
-    enum option_id begun = OPTION_NONE, kept = OPTION_NONE;
-    unsigned begun_count = 0, kept_count = 0;
-
-    if (view_equal(name, view_of_text("password"))) /* etcdctl's option, whose value is no file */
-        return OPTION_NONE;
-    for (enum option_id id = 0; id < OPTION_COUNT; id++) {
-        const struct view full = view_of_text(ctl_options[id].name);
-
-        if (id == OPTION_KEEP) /* see means_keep */
-            continue;
-        if (view_equal(full, name))
+    for (enum option_id id = 0; id < OPTION_COUNT; id++)
+        if (view_equal(view_of_text(ctl_options[id].name), name))
             return id;
-        if (!view_starts_with(full, name))
-            continue;
-        begun = id;
-        begun_count++;
-        if (ctl_options[id].keeps_abbreviations) {
-            kept = id;
-            kept_count++;
-        }
-    }
-    if (kept_count == 1)
-        return kept;
-    return begun_count == 1 ? begun : OPTION_NONE;
-}
-
-/* -keep is also an abbreviation of -keep-case, which is older, and takes no value. */
-static bool means_keep(const char *word, const char *next, const struct user_input *typed)
-{
-    if (!view_equal(option_name_in(word), view_of_text(ctl_options[OPTION_KEEP].name)))
-        return false;
-    if (typed->word_count > 0)
-        return strcmp(typed->words[0], "run") != 0;
-    if (strchr(word, '=') != NULL)
-        return true;
-    return next != NULL && isdigit((unsigned char)next[0]);
+    return OPTION_NONE;
 }
 
 /* Takes the option from the front of *rest, and its value. */
@@ -95,14 +62,12 @@ static enum option_error read_option(char ***rest, struct user_input *typed)
 {
     const char *word = *(*rest)++;
     const char *equals = strchr(word, '=');
-    enum option_id id = means_keep(word, **rest, typed) ? OPTION_KEEP : find_option(option_name_in(word));
+    enum option_id id = find_option(option_name_in(word));
 
     if (id == OPTION_NONE)
         return OPTION_ERROR_UNKNOWN;
     if (id == OPTION_LOGIN && typed->word_count > 0)
         id = OPTION_USER;
-    if (option_name_in(word).size < strlen(ctl_options[id].name))
-        typed->possible_operand = word;
     if (ctl_options[id].kind == KIND_FLAG && equals != NULL)
         return OPTION_ERROR_HAS_VALUE;
 
@@ -139,14 +104,12 @@ void options_read(int argc, char **argv, struct user_input *input)
         }
         if (!is_option(word)) {
             input->words[input->word_count++] = word;
-            input->possible_operand = NULL;
             rest++;
             continue;
         }
         input->error = read_option(&rest, input);
         if (input->error != OPTION_ERROR_NONE) {
             input->wrong = word;
-            input->possible_operand = word;
             return;
         }
     }

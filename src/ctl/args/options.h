@@ -50,9 +50,6 @@ struct ctl_option {
     const char *default_text; /* the value if the option is not given, or NULL */
     const char *choices;      /* space-separated values for the completions, or NULL */
     enum option_stage stage;
-    /* If an abbreviation matches several options, and only one of them has this flag, that one is
-     * chosen. Scripts thus keep working after a release has added a similar name. */
-    bool keeps_abbreviations;
 };
 
 extern const struct ctl_option ctl_options[OPTION_COUNT];
@@ -82,13 +79,9 @@ struct user_input {
      * invalid. */
     enum option_error error;
     const char *wrong;
-    /* The last invalid or abbreviated option, unless a non-option word follows it; otherwise NULL.
-     * The user may have meant it as an operand that begins with a dash, such as a value for put. */
-    const char *possible_operand;
 };
 
-/* Reads the command line. Options may appear anywhere before "--", with one or two dashes, and may
- * be abbreviated. */
+/* Reads the command line. Options may appear anywhere before "--", with one or two dashes. */
 void options_read(int argc, char **argv, struct user_input *input);
 /* Supplies the `default_text` of each option that is not given. */
 void options_add_defaults(struct user_input *input);

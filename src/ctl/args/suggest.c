@@ -78,6 +78,7 @@ static const struct {
     {"recursive", OPTION_PREFIX},
     {"consistency", OPTION_STALE},
     {"lease", OPTION_TTL},
+    {"rev", OPTION_AT},
     {"output", OPTION_OUT},
 };
 

@@ -59,16 +59,9 @@ gives 64 'watch is always a prefix: omit -prefix' watch app/ --prefix
 gives 64 'ls is always a prefix: omit -prefix' ls --prefix app/
 gives 64 '^raftctl: unknown subcommand "frobnicate"'$'\nusage:.*raftctl help' frobnicate
 gives 64 'unrecognized option --password:' status --password=secret
-touch 5
-for kept in -c -ti -to; do # abbreviations of release 0.2.0
-    gives 0 sha256: token a $kept 5
-done
-gives 64 'token does not take -revision' token a -re 5 # and one of 0.3.0
-gives 64 'token does not take -in-parts' token a -in # and of 0.5.0
-for kept in -keep -kee; do gives 64 'run: missing -- COMMAND' run $kept -prefix a; done # and of 0.7.0
-gives 64 'token does not take -exclude' token a -e b
-for kept in -ve -ver; do gives 0 "^raftctl $version" $kept; done # and of 0.8.0
-gives 64 'token does not take -archive ' token a -arch b
+gives 64 'unrecognized option -serv: did you mean -servers' status -serv a
+gives 64 'unrecognized option -y' del -all -y
+gives 64 'run does not take -keep' run -prefix a -keep 1h -- true
 gives 64 'did you mean -json' get a -format json
 gives 64 'get does not take -to' get a -to 10m
 while IFS='|' read -r typed error; do

@@ -53,7 +53,7 @@ gives 74 'none.dump: No such file' ls -from none.dump
 head -c -1 old.dump >cut.dump
 gives 2 '^raftctl: [^'$'\n'']*cut.dump, at byte [^'$'\n'']*$' get ap -from cut.dump
 gives 2 '^raftctl: cut.dump, at byte ' ls -from cut.dump
-gives 0 '^app/color "blue"$' get -p app/c # as release 0.3.0 takes it
+gives 0 '^app/color "blue"$' get -prefix app/c
 
 # ---- restore -prefix ----
 

@@ -58,7 +58,7 @@ gives 2 'kind must be created, changed, deleted or expired' history -kind put
 gives 2 'since is later than until' history -since "$middle" -until "$then"
 gives 64 '-user takes USER, but the value is empty' history -user ''
 gives 64 'did you mean -user' history -by web
-gives 0 'created web/a$' history -b "$then" -prefix web/a
+gives 0 'created web/a$' history -before "$then" -prefix web/a
 
 # ---- the changes of one user ----
 

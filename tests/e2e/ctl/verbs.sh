@@ -51,7 +51,7 @@ for value in -h -j --js -1 -Xmx2g -if-a -tt=5; do gives 64 'write -- before a va
 gives 64 'write -- before a value' put new -j -ttl 5
 gives 0 '^-2$' get new
 ctl del new
-for words in '-j new' 'new -json' 'new -j 1' 'new 1 -j' 'new -j -- -h'; do
+for words in '-json new' 'new -json' 'new -json 1' 'new 1 -json' 'new -json -- -h'; do
     # shellcheck disable=SC2086 # a list of words
     gives 0 etag put $words
 done
