@@ -267,7 +267,7 @@ static void reload_secret(struct security_files *f, struct node *n)
         return;
     }
     node_set_secret(n, &f->secret);
-    log_info("the secret was read again: file=%s secrets=%u", f->options->secret, f->secret.lines);
+    log_info("the secret was read again: file=%s secrets=%u", f->options->secret, f->secret.count);
 }
 
 static void reload_users(struct security_files *f, struct node *n)

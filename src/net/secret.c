@@ -19,8 +19,6 @@
 #include "base/logger.h"
 #include "base/text.h"
 
-static const char mark[] = TEXT_BYTE_ORDER_MARK;
-
 /* HMAC-SHA256 of `first` and the parts after it. */
 static void hmac(struct view key, struct view first, const struct iovec *parts, int count, uint8_t out[SECRET_KEY_SIZE])
 {
@@ -107,28 +105,16 @@ static enum err take_line(const char *path, char *line, struct secret *out, stru
     return 0;
 }
 
-/* Release 0.1.0 took the byte-order mark for a part of the secret. So each member accepts the first
- * secret with and without the mark, and one whose file has it uses the form with it first. */
 static enum err take_lines(const char *path, char *text, struct secret *out, struct why *why)
 {
-    const bool marked = strncmp(text, mark, sizeof mark - 1) == 0;
-    char *first = marked ? text + strlen(mark) : text;
-    char *rest = first;
-    char with_mark[sizeof mark + SECRET_TEXT_MAX];
-    enum err err = take_line(path, strsep(&rest, "\r\n"), out, why);
-    const bool first_counts = out->count == 1;
+    const bool is_marked = view_starts_with(view_of_text(text), view_of_text(TEXT_BYTE_ORDER_MARK));
+    char *rest = is_marked ? text + strlen(TEXT_BYTE_ORDER_MARK) : text;
+    enum err err = 0;
 
     while (rest != NULL && err == 0)
         err = take_line(path, strsep(&rest, "\r\n"), out, why);
     if (err == 0 && out->count == 0)
         err = why_set(why, ERR_INVALID, "there is no secret in %s: generate a secret with openssl rand -hex 32", path);
-    out->lines = out->count;
-    if (err == 0 && first_counts) {
-        snprintf(with_mark, sizeof with_mark, "%s%.*s", mark, (int)SECRET_TEXT_MAX, first);
-        make_key(marked ? with_mark : first, out->keys[0]);
-        make_key(marked ? first : with_mark, out->keys[out->count++]);
-        OPENSSL_cleanse(with_mark, sizeof with_mark);
-    }
     return err;
 }
 

@@ -4,8 +4,8 @@
  * At the start of a connection, each end sends a nonce. A separate key for each direction is
  * derived from the nonces and the secret, and each MAC covers its frame's sequence number. A
  * recorded frame is therefore invalid on another connection, at another position, or in the other
- * direction. Since protocol version 3, only the handshake uses MACs. Later frames are protected by
- * TLS, with the secret as a pre-shared key. */
+ * direction. Only the handshake uses MACs. Later frames are protected by TLS, with the secret as a
+ * pre-shared key. */
 #ifndef NET_SECRET_H
 #define NET_SECRET_H
 
@@ -24,18 +24,11 @@
  * therefore change its secret without downtime. */
 struct secret {
     unsigned count; /* the number of keys; 0 if there is no secret */
-    /* The number of secrets in the file. It is one less than `count` if the first secret yields two
-     * keys (see secret_load). */
-    unsigned lines;
-    uint8_t keys[SECRET_KEYS_MAX + 1][SECRET_KEY_SIZE];
+    uint8_t keys[SECRET_KEYS_MAX][SECRET_KEY_SIZE];
 };
-/* Reads a file with one secret per line. Lines end with LF, CR or both. It ignores empty lines,
- * comments ("#", optionally after blanks), and the BEGIN and END lines of a PEM file.
- *
- * Release 0.1.0 treated a byte-order mark at the start of the file as part of the first secret. For
- * compatibility, a secret on the first line therefore yields two keys: one with the mark, and one
- * without it. The form that is in the file gives the first key, and the other form gives an extra
- * last key.
+/* Reads a file with one secret per line. Lines end with LF, CR or both. It ignores a byte-order
+ * mark, empty lines, comments ("#", optionally after blanks), and the BEGIN and END lines of a PEM
+ * file.
  *
  * Returns ERR_PERMISSION if the file's group can write it, or if other users have any access to it.
  * The other errors are ERR_NOT_FOUND, ERR_INVALID and ERR_IO. *why gives the remedy. */

@@ -662,9 +662,9 @@ START_TEST(a_secret_file_must_be_private)
     struct why why;
 
     ck_assert_int_eq(load("0123456789abcdef\n", 0600, &one, &why), 0);
-    ck_assert_uint_eq(one.lines, 1);
+    ck_assert_uint_eq(one.count, 1);
     ck_assert_int_eq(load("# the new one\nfedcba9876543210\n\n0123456789abcdef\r\n", 0400, &two, &why), 0);
-    ck_assert_uint_eq(two.lines, 2);
+    ck_assert_uint_eq(two.count, 2);
     ck_assert_int_eq(memcmp(one.keys[0], two.keys[1], SECRET_KEY_SIZE), 0);
     ck_assert_int_ne(memcmp(one.keys[0], two.keys[0], SECRET_KEY_SIZE), 0);
 
@@ -678,7 +678,7 @@ START_TEST(a_secret_file_must_be_private)
         load("0123456789abcdef1\n0123456789abcdef2\n0123456789abcdef3\n0123456789abcdef4\n0123456789abcdef5", 0600,
              &one, &why),
         ERR_INVALID);
-    ck_assert_uint_eq(one.lines, 1); /* unchanged */
+    ck_assert_uint_eq(one.count, 1); /* unchanged */
     ck_assert_int_eq(secret_load("/nonexistent/secret", &one, &why), ERR_NOT_FOUND);
     ck_assert_int_eq(secret_load("/tmp", &one, &why), ERR_INVALID);
 }
@@ -690,6 +690,7 @@ START_TEST(a_secret_is_the_same_in_each_text_format)
     static const char *const forms[] = {
         "0123456789abcdef",
         "0123456789abcdef \t\r\n\r\n",
+        "\357\273\2770123456789abcdef\r\n",
         "\xef\xbb\xbf# the secret of the cluster\n0123456789abcdef\n",
         "  # the secret of the cluster\n0123456789abcdef\n\t# its end, for all to see\n",
         "# the secret of the cluster\r0123456789abcdef\r",
@@ -701,7 +702,7 @@ START_TEST(a_secret_is_the_same_in_each_text_format)
     ck_assert_int_eq(load("0123456789abcdef\n", 0600, &clean, &why), 0);
     for (size_t i = 0; i < countof(forms); i++) {
         ck_assert_int_eq(load(forms[i], 0600, &found, &why), 0);
-        ck_assert_msg(found.lines == 1, "form %zu has %u secrets", i, found.lines);
+        ck_assert_msg(found.count == 1, "form %zu has %u secrets", i, found.count);
         ck_assert_mem_eq(found.keys[0], clean.keys[0], SECRET_KEY_SIZE);
     }
     /* the quotes are a part of it */
@@ -709,29 +710,6 @@ START_TEST(a_secret_is_the_same_in_each_text_format)
     ck_assert_mem_ne(found.keys[0], clean.keys[0], SECRET_KEY_SIZE);
     ck_assert_int_eq(load("\xef\xbb\xbf # nothing but comments\n", 0600, &found, &why), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(why.text, "there is no secret"));
-}
-END_TEST
-
-/* The key that release 0.1.0 derived from that file. It is used for sending, as long as there are
- * members of that release. */
-START_TEST(a_secret_with_a_byte_order_mark_works_with_both_releases)
-{
-    static const uint8_t released[] = {0x8f, 0xf6, 0x1a, 0x4d, 0xae, 0xed, 0xa6, 0xd4, 0x65, 0x8d, 0x7a,
-                                       0x1f, 0xdc, 0x3e, 0x16, 0xea, 0x18, 0x52, 0x12, 0x1c, 0xb1, 0x61,
-                                       0x6c, 0xc3, 0xf0, 0x48, 0x34, 0x8d, 0xdf, 0x61, 0xd9, 0xdb};
-    struct secret clean, marked;
-    struct why why;
-
-    ck_assert_int_eq(load("0123456789abcdef\n", 0600, &clean, &why), 0);
-    ck_assert_int_eq(load("\xef\xbb\xbf"
-                          "0123456789abcdef\r\n",
-                          0600, &marked, &why),
-                     0);
-    ck_assert_uint_eq(marked.lines, 1);
-    ck_assert_uint_eq(marked.count, 2);
-    ck_assert_mem_eq(marked.keys[0], released, sizeof released);
-    ck_assert_mem_eq(marked.keys[0], clean.keys[1], SECRET_KEY_SIZE);
-    ck_assert_mem_eq(marked.keys[1], clean.keys[0], SECRET_KEY_SIZE);
 }
 END_TEST
 
@@ -760,4 +738,4 @@ TEST_MAIN("accept_queue", a_member_is_accepted_while_others_are_silent, silent_a
           frames_are_encrypted, nobody_in_between_can_change_the_greeting, a_replayed_connection_is_rejected,
           a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection, the_mac_of_a_request_covers_all_of_it,
           a_secret_file_must_be_private, a_secret_is_the_same_in_each_text_format,
-          a_secret_with_a_byte_order_mark_works_with_both_releases, a_secret_in_utf16_is_refused_with_a_reason)
+          a_secret_in_utf16_is_refused_with_a_reason)
