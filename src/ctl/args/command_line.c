@@ -445,16 +445,9 @@ static void configure_client(const struct subcommand *s, const struct user_input
 }
 
 /* This comes last, so that no request or prompt precedes a usage error. */
-static void parse_login(const struct subcommand *s, struct user_input *typed, struct arguments *args,
+static void parse_login(const struct subcommand *s, const struct user_input *typed, const struct arguments *args,
                         struct client_options *client)
 {
-    if (login_replace_filter(typed, client)) {
-        args->login = args->user;
-        args->user = NULL;
-        free(args->invocation);
-        args->invocation = quote_invocation(typed);
-        client->invocation = args->invocation;
-    }
     client->user = args->login;
     password_take_from_environment(client->password);
     if (client->user != NULL && asks_server(s, typed))

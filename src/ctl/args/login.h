@@ -9,9 +9,6 @@
 /* Decides whether each -user is OPTION_LOGIN or the filter OPTION_USER of history, and whether a
  * login or a token is used if both are given. Afterwards `typed` has at most one of the two. */
 void login_resolve_options(const struct subcommand *s, struct user_input *typed);
-/* Turns a filter that precedes history into OPTION_LOGIN if the cluster asks for credentials, and
- * returns whether it did. This may send a request, and exits if no server responds. */
-bool login_replace_filter(struct user_input *typed, const struct client_options *client);
 /* Obtains the password of client->user, unless the environment has supplied it. */
 void login_read_password(const struct subcommand *s, const struct user_input *typed, struct client_options *client);
 

@@ -72,8 +72,6 @@ struct user_input {
     char **words; /* the non-option words, NULL-terminated; the caller frees the array */
     int word_count;
     char **after_dashes; /* the words after "--", NULL-terminated */
-    /* True if OPTION_USER preceded the subcommand, and no other credentials replace a login. */
-    bool filter_may_be_login;
 
     /* Parsing stops at an invalid option. `wrong` points to that option, and `error` says why it is
      * invalid. */

@@ -26,12 +26,7 @@ with() {
 start_named
 first_leader=$(leader)
 
-# Without authentication, -user before history is the filter, as in release 0.5.0.
-ctl put early 1
-for name in web system:web; do
-    matches "at a terminal, $name is a filter" '^raftctl: no matching change' \
-        "$(on_terminal '' "'$raftctl' -user $name history early" | grep -v '^.$')"
-done
+gives 64 'write -user after the subcommand' -user web history
 
 etcd_call user/add "{\"name\":\"root\",\"password\":\"$password\"}"
 etcd_call user/grant '{"user":"root","role":"root"}'
@@ -84,11 +79,10 @@ RAFTCTL_USER=nobody gives 0 '^$' -token-file ops.token put by-ops 1
 with "$password" gives 0 ' by-ops' -user root history
 with "$password" gives 1 'no matching change' -user root history by-ops -user root
 RAFTCTL_USER=root with "$password" gives 0 by-ops history -user ops
-gives 1 'no matching change' -token-file ops.token -user root history by-ops
-gives 0 ' ops .*created' -token-file ops.token -user ops history by-ops
+gives 0 ' ops .*created' -token-file ops.token history by-ops -user ops
+gives 64 'cannot be combined' -token-file ops.token -user ops history by-ops
 with "$password" gives 2 'before the subcommand' history -user root
-gives 2 'authentication required: -user needs a password' -user root history
-gives 1 'no matching change' -token-file ops.token -user system:web history by-ops
+gives 1 'no matching change' -token-file ops.token history by-ops -user system:web
 
 RAFTCTL_TOKEN_FILE=none gives 0 'back: (.* raftctl undo [0-9]+)$' -user root -password-file plain del -all -yes
 check "the suggested command undoes the deletion" \
