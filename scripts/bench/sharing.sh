@@ -45,7 +45,7 @@ for role in "${roles[@]}" modest; do
     tokens[$role]=$(raftctl user add "$role" "write:$role/" 2>/dev/null)
 done
 seq 20000 | sed "s|.*|{\"key\":\"lister/&\",\"value\":\"$(printf %01000d 0)\"}|" | quietly "raftctl import" raftctl import -
-quietly "raftctl user checks on" raftctl user checks -yes on
+quietly "raftctl auth enable" raftctl auth enable -yes
 for ((round = 1; round <= rounds; round++)); do run_round; done
 
 say "$("$raftd" -version | head -n 1); $rounds x $seconds s each; $(nproc) processors"

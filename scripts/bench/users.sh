@@ -17,9 +17,9 @@ generate() {
 }
 
 with_checks_off_and_on() { # LOAD...
-    quietly "raftctl user checks off" raftctl user checks -yes off
+    quietly "raftctl auth disable" raftctl auth disable -yes
     generate '' "$@"
-    quietly "raftctl user checks on" raftctl user checks -yes on
+    quietly "raftctl auth enable" raftctl auth enable -yes
     generate "$web" "$@"
 }
 

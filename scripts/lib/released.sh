@@ -14,6 +14,7 @@ prepare_released() {
     continue_after_failures "$build/$released_tree/tests/e2e"
     # raftd and raftctl look for it beside themselves, where it is installed.
     ln -sf "$top/scripts/offsite/raftd-offsite" "$build/raftd-offsite"
+    replace_user_checks "$build/$released_tree/tests/e2e"
     # api/page.sh compares the console that raftd serves with these files.
     rm -rf "$build/$released_tree/src/console"
     cp -r "$top/src/console" "$build/$released_tree/src/console"
@@ -31,6 +32,12 @@ skip_unknown_fields() {
 continue_after_failures() {
     # shellcheck disable=SC2016 # the text of the tests
     find "$1" -name '*.sh' -exec sed -i -E 's/\[ "?\$not_oks"? = 0 \] \|\|/true ||/' {} +
+}
+
+# replace_user_checks DIRECTORY: takes that step of raftd-upgrading(7), because several tests prepare
+# their clusters with the removed alias.
+replace_user_checks() {
+    find "$1" -name '*.sh' -exec sed -i 's/user checks on/auth enable/; s/user checks off/auth disable/' {} +
 }
 
 released_tests() {

@@ -50,7 +50,6 @@ int run_user_limit(struct ctl *ctl);    /* user.c */
 int run_auth_enable(struct ctl *ctl);   /* user.c */
 int run_auth_disable(struct ctl *ctl);  /* user.c */
 int run_auth_status(struct ctl *ctl);   /* user.c */
-int run_user_checks(struct ctl *ctl);   /* user.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_backup_list(struct ctl *ctl);   /* scheduled.c */
 int run_backup_now(struct ctl *ctl);    /* backup_now.c */

@@ -25,6 +25,7 @@ static const struct {
     {"user rm", "user remove"},
     {"user del", "user remove"},
     {"user delete", "user remove"},
+    {"user checks", "auth enable"},
     {"user passwd", "user rotate"},
     {"user grant-role", "user grant"},
     {"user revoke-role", "user revoke"},

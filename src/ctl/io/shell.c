@@ -26,9 +26,8 @@ void shell_quote(struct bytes *out, const char *word)
 
 static bool begins_with_change(struct view text)
 {
-    static const char *const changes[] = {PROGRAM " members replace ", PROGRAM " members remove ",
-                                          PROGRAM " user add ",        PROGRAM " user remove ",
-                                          PROGRAM " user checks ",     PROGRAM " auth enable"};
+    static const char *const changes[] = {PROGRAM " members replace ", PROGRAM " members remove ", PROGRAM " user add ",
+                                          PROGRAM " user remove ", PROGRAM " auth enable"};
 
     for (size_t i = 0; i < countof(changes); i++)
         if (view_starts_with(text, view_of_text(changes[i])))

@@ -234,15 +234,6 @@ int run_auth_disable(struct ctl *ctl)
     return set_auth(ctl, json_false());
 }
 
-int run_user_checks(struct ctl *ctl)
-{
-    if (strcmp(ctl->args.operands[0], "on") == 0)
-        return run_auth_enable(ctl);
-    if (strcmp(ctl->args.operands[0], "off") == 0)
-        return run_auth_disable(ctl);
-    errx(EXIT_USAGE, "user checks takes on or off; raftctl auth status shows the current setting");
-}
-
 int run_auth_status(struct ctl *ctl)
 {
     const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};

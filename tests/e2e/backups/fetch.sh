@@ -140,7 +140,7 @@ withholds() { # CURL-OPTION...
     greps_nothing "but not the newer one" -F "$newer" body
 }
 
-misses user checks on -yes
+misses auth enable -yes
 withholds
 stop 2
 start_saving 1

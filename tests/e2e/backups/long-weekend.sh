@@ -69,7 +69,7 @@ install_machines
 gives 0 '' user add ann admin -out ann.token
 export RAFTCTL_TOKEN_FILE=$dir/ann.token
 gives 0 '' user add web read:app/ -out web.token
-gives 0 '' user checks on -yes
+gives 0 '' auth enable -yes
 mkdir app && printf blue >app/colour && printf large >app/size
 gives 0 '' apply -prefix app/ app -yes
 eventually "the morning's backups are uploaded" 20 all_have_uploaded 2

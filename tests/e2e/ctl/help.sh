@@ -44,6 +44,7 @@ user remvoe web|user remove
 user delete web|user remove
 user passwd web|user rotate
 auth on|auth enable
+user checks on|auth enable
 auth disabel|auth disable
 user limit web -write_bytes 1M|-write-bytes
 snapshot restore a|restore
@@ -75,7 +76,6 @@ export -all|export: missing DIR
 restore|restore: missing FILE
 members replace kv1|members replace: missing HOST:PORT
 user grant web|user grant: missing PERMISSION
-user checks|user checks: missing argument
 lock a true|lock: missing -- COMMAND
 END
 

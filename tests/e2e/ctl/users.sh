@@ -58,13 +58,13 @@ gives 74 'old.token: File exists.*another name' user add other -out old.token
 prints_nothing "and no user is added whose token cannot be saved" row other
 matches "standard output has the token alone" '^[0-9a-f]{64}$' "$(ctl user add bare 2>/dev/null)"
 
-gives 2 'no administrator.*add' user checks on -yes
-gives 2 'no administrator' user checks on -yes -force
+gives 2 'no administrator.*add' auth enable -yes
+gives 2 'no administrator' auth enable -yes -force
 ctl user add first admin -out first.token 2>/dev/null
 gives 2 'would lock you out.*-token-file' auth enable -yes
-gives 2 'would lock you out' user checks on -yes -token-file old.token
-gives 3 'Every client will immediately need.*give -yes' user checks on -token-file first.token
-gives 0 'Every client will immediately need' user checks on -token-file first.token -dry-run
+gives 2 'would lock you out' auth enable -yes -token-file old.token
+gives 3 'Every client will immediately need.*give -yes' auth enable -token-file first.token
+gives 0 'Every client will immediately need' auth enable -token-file first.token -dry-run
 gives 0 '^$' put app/a 1
 
 # ---- the manual's way ----
@@ -312,7 +312,7 @@ for command in 'add rescue' 'grant rescue read' 'revoke rescue admin' 'rotate re
 done
 gives 0 '^$' user limit rescue -watches 9
 matches "its limits can be set" ' 9 watches admin$' "$(row rescue)"
-gives 2 'a users file is in use' user checks off -yes
+gives 2 'a users file is in use' auth disable -yes
 gives 0 '^\{"enabled":true,"users_file":true\}$' auth status -json
 echo "bare read:b/ sha256:$(printf %064d 0)" >>rescue.users
 eventually "the file hides a user of the store" 20 says 'bare +file .*read:b/.*bare +store, hidden' user list
@@ -345,8 +345,8 @@ export RAFTCTL_TOKEN_FILE='' RAFTCTL_CA=ca.pem RAFTCTL_CERT=jane.pem
 gives 0 '' ready
 gives 0 '' user limit joe -watches 1
 gives 0 'authentication is disabled.*RAFTCTL_CERT=joe.pem raftctl auth enable' user add jane admin -cert joe.pem
-gives 2 'would lock you out' user checks on -yes -cert joe.pem
-gives 0 'Every client will immediately need' user checks on -yes
+gives 2 'would lock you out' auth enable -yes -cert joe.pem
+gives 0 'Every client will immediately need' auth enable -yes
 gives 2 'joe' ls -cert joe.pem
 gives 2 'would lock you out' user remove jane
 

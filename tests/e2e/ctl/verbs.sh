@@ -208,7 +208,7 @@ for line in 'sta|tus' '-servers localhost:1 members pro|mote' 'put a -if-a|bsent
     'ls -ca all.d|ump' 'history -prefix a -di|ff' 'restore all.d|ump' 'help impo|rt' 'und|o' \
     'top -sort by|tes' 'user rot|ate' 'user limit web -wr|ite-bytes' 'lock a -- sha256s|um' \
     'members -yes remove kv1 -f|orce' 'init add a -l|earner' 'run -allow A -al|low' 'run -sep|arator' \
-    'import -format ya|ml' 'user checks of|f' 'backup -lis|t'; do
+    'import -format ya|ml' 'backup -lis|t'; do
     equals "bash completes $line" "${line/|/}" "$(completed 'bash --norc' ". '$completions/raftctl'" "${line%|*}")"
     command -v zsh >/dev/null || { skip_part "zsh is not installed" && continue; }
     equals "so does zsh" "${line/|/}" \

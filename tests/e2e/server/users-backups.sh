@@ -52,7 +52,7 @@ gives 0 '' user add web write:app/ read:config/ -out web.token
 gives 0 '' user add reader read -out reader.token
 gives 0 '' user limit web -watches 7
 gives 0 '' put app/k old
-gives 0 '' user checks on -yes
+gives 0 '' auth enable -yes
 kill9 1
 run 1 -record recording
 admits 1 200 401
@@ -206,7 +206,7 @@ stop 2
 run 2
 answers GET 2 /db/app/k 200
 
-gives 0 '' user checks on -yes
+gives 0 '' auth enable -yes
 stop 1
 run 1
 answers GET 1 /db/app/k 401
@@ -218,7 +218,7 @@ run 2 -join "$(at 1)"
 eventually "both have a vote" 10 has_voters "$(port 1)" 2
 gives 0 '' user add eve admin -out eve.token
 as eve
-gives 0 '' user checks on -yes
+gives 0 '' auth enable -yes
 answers DELETE 1 /cluster/members/one 409 -H "$(bearer eve)"
 matches "the answer has the next step" 'no -secret: retry the request at the leader' "$body"
 
