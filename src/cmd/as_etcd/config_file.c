@@ -11,7 +11,6 @@
 #include "base/yaml_syntax.h"
 #include "cmd/as_etcd/flags.h"
 #include "cmd/limits.h"
-#include "net/tls.h"
 
 enum side { CLIENTS, PEERS, SIDES };
 
@@ -43,8 +42,6 @@ struct config {
     const yaml_node_t *sections[SIDES];  /* NULL if the file lacks the section */
     enum side side;                      /* of the section that is being read */
     bool section_has_certificate[SIDES]; /* true if it sets cert-file or auto-tls */
-    /* Values in the clients' section, or NULL; see apply_protocol. */
-    const yaml_node_t *min_version, *cipher_suites;
 };
 
 /* ---- nodes ---- */
@@ -169,17 +166,32 @@ static enum err read_value(struct config *c, const struct flag *flag, const yaml
     return err;
 }
 
+static bool is_off(const yaml_node_t *value)
+{
+    return is_empty(value) || text_equals_in_any_case(scalar_of(value), "false");
+}
+
 /* etcd ignores the key too, but it may be a misspelt or misplaced restriction. */
 static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t *value)
 {
     bytes_auto_t name = {.limit = ETCD_FLAG_NAME_SIZE};
 
-    if (is_empty(value) || text_equals_in_any_case(scalar_of(value), "false"))
+    if (is_off(value))
         return;
     text_percent_encode(&name, key);
     flags_warn(c->flags,
                "%.*s in line %zu of --config-file has no effect in a TLS section, as in etcd; correct or remove it",
                (int)name.size, name.size > 0 ? (const char *)name.data : "", value->start_mark.line + 1);
+}
+
+/* etcd ignores these in a section, but release 0.9.0 enforces them there. */
+static bool restricts_protocol(struct view key, const yaml_node_t *value)
+{
+    if (text_equals_in_any_case(key, "cipher-suites"))
+        return !is_empty(value);
+    if (text_equals_in_any_case(key, "tls-min-version"))
+        return text_equals_in_any_case(scalar_of(value), "TLS1.3");
+    return false;
 }
 
 static enum err read_tls_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
@@ -190,12 +202,10 @@ static enum err read_tls_setting(struct config *c, struct view key, const yaml_n
         if (tls_keys[i].key != NULL && text_equals_in_any_case(key, tls_keys[i].key))
             return flag != NULL ? read_value(c, flags_find(view_of_text(flag)), value, why) : 0;
     }
-    if (c->side == CLIENTS && text_equals_in_any_case(key, "tls-min-version"))
-        c->min_version = value;
-    else if (c->side == CLIENTS && text_equals_in_any_case(key, "cipher-suites"))
-        c->cipher_suites = value;
-    else
-        ignore_tls_key(c, key, value);
+    if (c->side == CLIENTS && restricts_protocol(key, value))
+        return why_set(why, ERR_INVALID, "%.*s has no effect in a TLS section: move it to the top level, or remove it",
+                       (int)key.size, (const char *)key.data);
+    ignore_tls_key(c, key, value);
     return 0;
 }
 
@@ -231,14 +241,25 @@ static enum side side_of(const struct flag *flag)
     return SIDES;
 }
 
-/* etcd ignores TLS settings outside their section. Release 0.5.0 accepted them, so they still apply
- * where etcd would have no certificate at all, and otherwise only to that release's members. They
- * never replace a value of the section. */
-static bool is_misplaced(const struct config *c, const struct flag *flag)
+/* etcd ignores TLS settings outside their section. If that has no certificate, the member would
+ * then have no TLS at all, so it does not start. */
+static enum err read_misplaced(struct config *c, const struct flag *flag, const yaml_node_t *value, struct why *why)
 {
     const enum side side = side_of(flag);
 
-    return side != SIDES && (c->section_has_certificate[side] || flags_get(c->flags, flag->name) != NULL);
+    if (is_off(value))
+        return 0;
+    if (flags_get(c->flags, flag->name) == NULL) {
+        if (!c->section_has_certificate[side])
+            return why_set(why, ERR_INVALID, "%s has no effect at the top level: move it into %s, or remove it",
+                           flag->name, section_names[side]);
+        c->flags->misplaced = flag->name;
+    }
+    flags_warn(c->flags,
+               "%s has no effect at the top level of --config-file, as in etcd; move it into its TLS section, "
+               "or remove it",
+               flag->name);
+    return 0;
 }
 
 static enum err read_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
@@ -251,52 +272,11 @@ static enum err read_setting(struct config *c, struct view key, const yaml_node_
         return flags_set(c->flags, flags_find(view_of_text("discovery")), key, why);
     if (flag == NULL)
         flags_record_unknown(c->flags, key);
-    else if (is_misplaced(c, flag))
-        return flags_set_misplaced(c->flags, flag, scalar_of(value), why);
+    else if (side_of(flag) != SIDES)
+        return read_misplaced(c, flag, value, why);
     else
         return read_value(c, flag, value, why);
     return 0;
-}
-
-static bool apply_min_version(struct config *c)
-{
-    const char *max = flags_get(c->flags, "tls-max-version");
-
-    if (text_equals_in_any_case(scalar_of(c->min_version), "TLS1.2")) /* the default */
-        return true;
-    if (!text_equals_in_any_case(scalar_of(c->min_version), "TLS1.3"))
-        return false;
-    if (max != NULL && !text_equals_in_any_case(view_of_text(max), "TLS1.3"))
-        return false;
-    return read_value(c, flags_find(view_of_text("tls-min-version")), c->min_version, NULL) == 0;
-}
-
-static bool apply_cipher_suites(struct config *c)
-{
-    const struct flag *flag = flags_find(view_of_text("cipher-suites"));
-    struct tls_context *trial = NULL;
-
-    if (flags_get(c->flags, flag->name) != NULL)
-        return false;
-    if (read_value(c, flag, c->cipher_suites, NULL) != 0)
-        return false;
-    const struct tls_files files = {.policy.cipher_suites = flags_get(c->flags, flag->name)};
-    const bool is_usable = tls_context_new(&files, &trial, NULL) == 0;
-
-    tls_context_free(trial);
-    if (!is_usable)
-        (void)flags_set(c->flags, flag, view_of_text(""), NULL);
-    return is_usable;
-}
-
-/* etcd reads these two settings only at the top level, but release 0.5.0 also enforced them in the
- * clients' section. There they neither weaken the top level, nor prevent a start. */
-static void apply_protocol(struct config *c)
-{
-    if (c->min_version != NULL && !apply_min_version(c))
-        ignore_tls_key(c, view_of_text("tls-min-version"), c->min_version);
-    if (c->cipher_suites != NULL && !apply_cipher_suites(c))
-        ignore_tls_key(c, view_of_text("cipher-suites"), c->cipher_suites);
 }
 
 /* ---- the file ---- */
@@ -343,8 +323,6 @@ static enum err read_document(struct config *c, struct why *why)
         err = read_section(c, side, why);
     if (err == 0)
         err = read_mapping(c, root, read_setting, why);
-    if (err == 0)
-        apply_protocol(c);
     return err;
 }
 

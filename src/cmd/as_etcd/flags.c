@@ -29,19 +29,15 @@ static size_t row_count(void)
 void flags_init(struct flags *f)
 {
     *f = (struct flags){.values = xcalloc(row_count(), sizeof *f->values),
-                        .misplaced = xcalloc(row_count(), sizeof *f->misplaced),
                         .unknown.limit = BYTES_NO_LIMIT,
                         .warnings.limit = BYTES_NO_LIMIT};
 }
 
 void flags_clear(struct flags *f)
 {
-    for (size_t i = 0; flags_table[i].name != NULL; i++) {
+    for (size_t i = 0; flags_table[i].name != NULL; i++)
         free(f->values[i]);
-        free(f->misplaced[i]);
-    }
     free(f->values);
-    free(f->misplaced);
     bytes_clear(&f->unknown);
     bytes_clear(&f->warnings);
 }
@@ -168,8 +164,9 @@ static bool equals_omission(const struct flag *flag, const char *value)
     return flag->is_boolean && !flag->is_true_by_default && flag->use != FLAG_IGNORED && strcmp(value, "false") == 0;
 }
 
-static enum err store(char **slot, const struct flag *flag, struct view value, struct why *why)
+enum err flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why)
 {
+    char **slot = &f->values[flag - flags_table];
     const struct view trimmed = text_trim(value, " \t\r\n");
 
     free(*slot);
@@ -183,41 +180,6 @@ static enum err store(char **slot, const struct flag *flag, struct view value, s
         *slot = NULL;
     }
     return err;
-}
-
-enum err flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why)
-{
-    return store(&f->values[flag - flags_table], flag, value, why);
-}
-
-enum err flags_set_misplaced(struct flags *f, const struct flag *flag, struct view value, struct why *why)
-{
-    return store(&f->misplaced[flag - flags_table], flag, value, why);
-}
-
-void flags_apply_misplaced(struct flags *f)
-{
-    for (size_t i = 0; flags_table[i].name != NULL; i++) {
-        if (f->misplaced[i] == NULL || f->values[i] != NULL)
-            continue;
-        f->values[i] = f->misplaced[i];
-        f->misplaced[i] = NULL;
-        flags_warn(f,
-                   "%s at the top level of --config-file applies only to members that release 0.5.0 created; move it "
-                   "into its TLS section",
-                   flags_table[i].name);
-    }
-    flags_ignore_misplaced(f);
-}
-
-void flags_ignore_misplaced(struct flags *f)
-{
-    for (size_t i = 0; flags_table[i].name != NULL; i++)
-        if (f->misplaced[i] != NULL)
-            flags_warn(f,
-                       "%s has no effect at the top level of --config-file, as in etcd; move it into its TLS section, "
-                       "or remove it",
-                       flags_table[i].name);
 }
 
 /* etcd accepts these flags of its first releases and of Go's test runner, and ignores them. */

@@ -39,8 +39,8 @@ struct flags {
     /* The value of each flag in flags_table. NULL if the flag is omitted, empty or false, or has
      * its `neutral` value. */
     char **values;
-    /* The values of TLS settings that a configuration file has outside their section. */
-    char **misplaced;
+    /* The name of a TLS setting that a configuration file has only outside its section, or NULL. */
+    const char *misplaced;
     /* The names of unknown environment variables and configuration keys, each preceded by a
      * space. */
     struct bytes unknown;
@@ -71,14 +71,8 @@ enum err flags_collect(const struct flags *f, enum err err, const struct why *wh
 /* These set flag values, and a later value replaces an earlier one. On error, they return
  * ERR_INVALID and set *why. */
 enum err flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why);
-/* Like flags_set, but stores the value in f->misplaced. */
-enum err flags_set_misplaced(struct flags *f, const struct flag *flag, struct view value, struct why *why);
 enum err flags_read_command_line(struct flags *f, char *const *words, struct why *why);
 enum err flags_read_environment(struct flags *f, struct why *why);
 enum err flags_read_file(struct flags *f, const char *path, struct why *why); /* the file is YAML */
-
-/* Both warn of each value in f->misplaced. The first also applies those whose flag is not set. */
-void flags_apply_misplaced(struct flags *f);
-void flags_ignore_misplaced(struct flags *f);
 
 #endif

@@ -280,6 +280,16 @@ static enum err complete_options(const struct as_etcd *e, struct options *o, str
     return why_set(why, ERR_INVALID, "%s", cause.text);
 }
 
+/* Earlier releases enforced the setting on such a member, so ignoring it admits more clients. */
+static enum err check_misplaced(const struct as_etcd *e, struct why *why)
+{
+    if (!e->survey.predates_marker || e->flags.misplaced == NULL)
+        return 0;
+    return why_set(why, ERR_INVALID,
+                   "%s no longer applies at the top level of --config-file: move it into its TLS section, or remove it",
+                   e->flags.misplaced);
+}
+
 enum err as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
 {
     const struct flags *f = &e->flags;
@@ -303,10 +313,8 @@ enum err as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why
     o->election_ms = ETCD_ELECTION_MS;
     options_set_nearest(o, "join-timeout", UINT64_MAX); /* etcd waits indefinitely */
     err = translate_directory(e, o, why);
-    if (e->survey.predates_marker)
-        flags_apply_misplaced(&e->flags);
-    else
-        flags_ignore_misplaced(&e->flags);
+    if (err == 0)
+        err = flags_collect(f, check_misplaced(e, why), why);
     for (const struct flag *flag = flags_table; flag->name != NULL && err == 0; flag++)
         err = flags_collect(f, translate_row(e, flag, o, why), why);
     if (err == 0)
