@@ -149,17 +149,12 @@ static bool has_working_gateway(const struct as_etcd *e, const struct options *o
     return is_admitted;
 }
 
-/* A gateway that fails keeps anonymous clients from the keys, so raftd must do that too. Clients
- * with credentials are served, as in release 0.5.0. */
+/* A gateway that fails keeps anonymous clients from the keys, so raftd must do that too. */
 static bool serves_keys(const struct as_etcd *e, const struct options *o, const struct endpoint *http_url)
 {
-    const bool plain_needs_user = e->survey.predates_marker && !o->tls_policy.ignores_common_name;
-
     if (flags_is_false(&e->flags, "enable-grpc-gateway"))
         return false;
     if (!http_url->admits_plain)
-        return true;
-    if (plain_needs_user)
         return true;
     return has_working_gateway(e, o);
 }
@@ -173,7 +168,8 @@ static const struct endpoint *find_remote_plain_url(const struct options *o)
 }
 
 /* etcd asks for no credentials on an http URL, which many configurations keep for local tools. If
- * other machines can reach such a URL, --client-cert-auth protects it too, as in release 0.5.0. */
+ * other machines can reach such a URL, --client-cert-auth protects it too. So it does on a member
+ * that has never admitted clients there without credentials (survey.h). */
 static void judge_plain_urls(struct as_etcd *e, struct options *o)
 {
     const struct endpoint *remote = find_remote_plain_url(o);

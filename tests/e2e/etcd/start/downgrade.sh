@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Directories of release 0.5.0 keep their rules, and that release refuses newer ones. The previous
-# release shares a cluster and its directories with this one.
+# Directories of release 0.5.0 open, and admit no more clients than before. The previous release
+# shares a cluster and its directories with this one.
 . "$(dirname "$0")/../servers.sh"
 has_release 0.5.0 || skip "the git history has no release 0.5.0"
 need_programs etcd etcdctl
@@ -31,13 +31,6 @@ raftd=$old as_etcd 1
 await 1
 curl -sf -m "$patience" -o backup "$(url 1)/backup"
 stop 1
-
-begin_with_etcd
-serves "a takeover" "$current" etcd
-raftd=$old as_etcd 1
-eventually "0.5.0 refuses its format" 20 logs 1 'format 8.*format 6'
-eventually "and exits" 20 ended 1
-serves "which does no harm" "$current" 1
 
 begin_with_etcd
 serves "a takeover by 0.5.0" "$old" etcd
@@ -77,12 +70,13 @@ admits() { # WHAT PROGRAM STATUSES: of an anonymous client on the https and the 
 wipe 1
 admits "0.5.0 with top-level TLS settings" "$old" "000 401"
 stop 1
-admits "its upgraded member" "$current" "000 401"
+launch 1 "$current" etcd --config-file etcd.yml
+eventually "its upgraded member refuses them" 20 logs 1 'no longer applies at the top level'
+eventually "and exits" 20 ended 1
+sed -i '/^trusted-ca-file/,$d; s/key-file: peer.key/&, trusted-ca-file: ca.pem, client-cert-auth: true/' etcd.yml
+admits "with the settings in the section, it" "$current" "000 401"
 wipe 1
-admits "a new member, which behaves like etcd," "$current" "200 200"
-wipe 1
-sed -i 's/key-file: peer.key/&, trusted-ca-file: ca.pem, client-cert-auth: true/' etcd.yml
-admits "one with the settings in the section" "$current" "000 200"
+admits "a new member, which behaves like etcd," "$current" "000 200"
 
 # ---- one cluster with the previous release ----
 
