@@ -123,9 +123,7 @@ static void run_sender(const struct reports *r, const struct report_recipient *t
     check_identity(client, to, news->cluster);
     (void)client_reread_credentials(&client->options);
     client_request_member(client, (struct member_address){to->address, to->tls}, &post);
-
-    const bool lacks_route = client->response.status == HTTP_NOT_FOUND; /* release 0.8.0 */
-    if (!http_is_success(&client->response) && !lacks_route)
+    if (!http_is_success(&client->response))
         fail(to, client->response.why.text);
     _exit(EXIT_DONE);
 }

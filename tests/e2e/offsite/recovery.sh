@@ -80,16 +80,19 @@ last=$(echo bucket/*"0$revision"-2*.jsonl.zst.age)
 # ---- fetch ----
 
 fetches blue '^saved the backup'
+offsite 0 '^saved the backup' fetch -identity offsite.key -keys-only keys.dump
+equals "-keys-only leaves out the users" 0 "$("$raftd" verify keys.dump | grep -c 'has 1 user')"
+offsite 64 'needs a name' fetch -identity offsite.key -force none.dump
 truncate -s -20 "${bases[1]}"
-fetches blue 'cannot decrypt.*users may be those of an earlier base'
+fetches blue 'cannot decrypt.*other files were used'
 offsite 1 'same keys now.*passing over an unusable copy' check -identity offsite.key
 head -c -9 blue.dump | seal "${bases[1]}"
-fetches blue 'is invalid.*users may be those of an earlier base'
+fetches blue 'is invalid.*other files were used'
 age-keygen -o other.key 2>/dev/null
 zstd -q <blue.dump | age -r "$(age-keygen -y other.key)" >"${bases[1]}"
-fetches blue 'not the private key.*users may be those of an earlier base'
+fetches blue 'not the private key.*other files were used'
 rm "$last"
-fetches green 'users may be those of an earlier base'
+fetches green 'other files were used'
 truncate -s 0 bucket/*"0$green"-2*.jsonl.zst.age
 offsite 64 'not the private key' fetch -identity offsite.key none.dump
 
@@ -99,7 +102,8 @@ offsite 3 'cannot decrypt.*usable files end at revision [0-9]+: for that state, 
     fetch -identity offsite.key none.dump
 fetches green 'saved the backup' -before "${said##* }"
 seal_scheduled blue.dump '1 hour ago'
-fetches blue 'trying the other copies.*by kv1'
+offsite 3 'perhaps older users.*-force=incomplete' fetch -identity offsite.key none.dump
+fetches blue 'trying the other copies.*by kv1' -force=incomplete
 rm "$scheduled"
 cp "intact/${last##*/}" "${last%.zst.age}.again-1.zst.age"
 fetches blue 'saved the backup'
@@ -111,7 +115,7 @@ afresh
 seal_scheduled blue.dump '1 minute'
 fetches blue '^saved the backup.* by kv1' # for its newer users
 truncate -s -20 "$scheduled"
-fetches blue 'cannot decrypt raftd-.*trying the other copies.*3 keys$'
+fetches blue 'cannot decrypt raftd-.*trying the other copies.*3 keys$' -force=incomplete
 rm "${bases[@]}"
 seal_scheduled blue.dump '2 minutes'
 fetches blue '^saved the backup.* by kv1'
