@@ -44,3 +44,8 @@ bool service_auth_get(struct node *, enum auth_kind, struct view, struct bytes *
 void service_auth_list(struct node *, enum auth_kind, struct bytes *)
 {
 }
+
+uint64_t service_auth_steps(struct node *, raft_index, struct bytes *)
+{
+    return 0;
+}

@@ -10,6 +10,7 @@
 #include "store/kv/auth_mirror.h"
 #include "store/verify.h"
 #include "store_test.h"
+#include "wire/auth/auth_step.h"
 #include "wire/reader.h"
 
 #define T(text) view_of_text(text)
@@ -873,6 +874,43 @@ static uint64_t add_and_remove(unsigned users)
     return kv_store_steps(s) - before;
 }
 
+/* Returns the index of the first step, after checking that the steps lead to the present state. */
+static raft_index first_step_after(raft_index after)
+{
+    const struct auth_metadata present = kv_store_metadata(s).auth;
+    struct auth_step first = {}, step;
+
+    bytes_reset(&buffer);
+    ck_assert_uint_eq(auth_mirror_steps(mirror, after, &buffer), auth_state_of(&present));
+
+    struct view rest = bytes_view(&buffer);
+    if (!auth_step_take(&rest, &first))
+        return 0;
+
+    uint64_t state = auth_state_of(&first.auth);
+    for (; auth_step_take(&rest, &step); state = auth_state_of(&step.auth))
+        ck_assert_uint_eq(step.previous_state, state);
+    ck_assert_uint_eq(state, auth_state_of(&present));
+    return first.index;
+}
+
+START_TEST(a_member_keeps_only_its_recent_steps)
+{
+    upgrade_format();
+    add_administrator("zoe");
+
+    const raft_index added = last;
+    REFUSED(AUTH_USER_ADD, "zoe", AUTH_USER_EXISTS);
+    ck_assert_uint_eq(first_step_after(0), added);
+    ck_assert_uint_eq(first_step_after(added), 0);
+    DONE(AUTH_ENABLE_ANY_ADMIN, "");
+    ck_assert_uint_eq(first_step_after(added), last);
+
+    (void)add_and_remove(10000);
+    ck_assert_uint_gt(first_step_after(0), added);
+    ck_assert_uint_le(buffer.size, AUTH_STEPS_KEPT_BYTES);
+}
+
 START_TEST(the_cost_is_linear_in_the_number_of_users)
 {
     uint64_t few = 0;
@@ -910,6 +948,7 @@ static void add(TCase *tests)
     tcase_add_test(tests, corruption_is_found_and_gives_no_permission);
     tcase_add_test(tests, names_and_lists_have_bounds);
     tcase_add_test(tests, all_together_have_a_bound);
+    tcase_add_test(tests, a_member_keeps_only_its_recent_steps);
     tcase_add_test(tests, the_cost_is_linear_in_the_number_of_users);
 }
 
