@@ -48,15 +48,6 @@ static enum err parse_host(struct view text, struct address *out)
     return text_consists_of(out->host, NAME_CHARS) ? 0 : ERR_INVALID;
 }
 
-static enum err parse_port(struct view text, uint64_t *out)
-{
-    char digits[32];
-
-    if (text_copy(digits, sizeof digits, text) != 0)
-        return ERR_INVALID;
-    return text_u64(digits, UINT16_MAX, out);
-}
-
 enum err address_parse_input(const char *text, uint16_t otherwise, struct address *out)
 {
     static const char scheme[] = "http://";
@@ -78,7 +69,7 @@ enum err address_parse_input(const char *text, uint16_t otherwise, struct addres
     }
     if (port_length == 0 && strspn(text, DIGITS) >= length) /* empty, or only a port */
         return ERR_INVALID;
-    if (port_length > 0 && parse_port(view_of(colon + 1, port_length), &number) != 0)
+    if (port_length > 0 && text_digits(view_of(colon + 1, port_length), UINT16_MAX, &number) != 0)
         return ERR_INVALID;
     if (number == 0)
         return ERR_INVALID;

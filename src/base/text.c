@@ -94,9 +94,28 @@ static enum err scale(const char *digits, uint64_t factor, uint64_t max, uint64_
     return 0;
 }
 
+enum err text_digits(struct view text, uint64_t max, uint64_t *out)
+{
+    uint64_t value = 0;
+    bool overflows = false;
+
+    if (text.size == 0)
+        return ERR_INVALID;
+    for (size_t i = 0; i < text.size; i++) {
+        if (!isdigit(text.data[i]))
+            return ERR_INVALID;
+        overflows |= ckd_mul(&value, value, 10);
+        overflows |= ckd_add(&value, value, text.data[i] - '0');
+    }
+    if (overflows || value > max)
+        return ERR_TOO_LONG;
+    *out = value;
+    return 0;
+}
+
 enum err text_u64(const char *text, uint64_t max, uint64_t *out)
 {
-    return text_consists_of(text, DIGITS) ? scale(text, 1, max, out) : ERR_INVALID;
+    return text_digits(view_of_text(text), max, out);
 }
 
 struct unit {

@@ -27,8 +27,9 @@ bool text_consists_of(const char *text, const char *characters);
  * ERR_INVALID if it contains a NUL. */
 enum err text_copy(char *out, size_t size, struct view text);
 
-/* Parses decimal digits, without a sign or spaces. Returns ERR_INVALID for any other input, and
- * ERR_TOO_LONG if the number exceeds `max` or 64 bits. */
+/* These functions parse decimal digits, without a sign or spaces. They return ERR_INVALID for any
+ * other input, and ERR_TOO_LONG if the number exceeds `max` or 64 bits. */
+enum err text_digits(struct view text, uint64_t max, uint64_t *out);
 enum err text_u64(const char *text, uint64_t max, uint64_t *out);
 /* Parses a size in bytes: digits and optionally K, M, G or T (powers of 1024), with or without "i",
  * "B" or both, as in 10m, 64Mi or 10 GB. Case is ignored, and spaces may surround the number.

@@ -32,7 +32,7 @@ static bool names_another_port(struct view authority, uint16_t ours)
     port = view_of(colon + 1, (size_t)(authority.data + authority.size - colon) - 1);
     if (memchr(port.data, ']', port.size) != NULL) /* the colon is part of the address */
         return false;
-    if (!http_parse_number(port, UINT16_MAX, &number))
+    if (text_digits(port, UINT16_MAX, &number) != 0)
         return true;
     return number != ours;
 }

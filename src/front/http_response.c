@@ -218,13 +218,13 @@ bool http_response_parse_injected(const struct http_request *r, struct view enco
     if (http_head_parse(response.header_lines, HTTP_TOLERANT, &response.head).text != NULL)
         return false;
     const struct view status_line = text_cut(&response.header_lines, '\n');
-    if (!http_parse_number(http_request_line_split(status_line).target, 599, &status))
+    if (text_digits(http_request_line_split(status_line).target, 599, &status) != 0)
         return false;
     if (status < 200)
         return false;
     response.status = (int)status;
     if (response.head.headers[HEADER_INDEX].size > 0)
-        (void)http_parse_number(response.head.headers[HEADER_INDEX], INT64_MAX, &response.index);
+        (void)text_digits(response.head.headers[HEADER_INDEX], INT64_MAX, &response.index);
     response.body = view_of(encoded.data + head_size, encoded.size - head_size);
     response.is_whole = is_whole(r, &response);
     *out = response;

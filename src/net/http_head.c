@@ -173,17 +173,6 @@ static struct http_head_error parse_header_line(struct http_head *head, enum htt
 
 /* ---- the whole head ---- */
 
-bool http_parse_number(struct view text, uint64_t max, uint64_t *out)
-{
-    char digits[sizeof "18446744073709551615"];
-
-    while (text.size > 1 && text.data[0] == '0')
-        text = view_of(text.data + 1, text.size - 1);
-    if (text_copy(digits, sizeof digits, text) != 0)
-        return false;
-    return text_u64(digits, max, out) == 0;
-}
-
 /* How long the body is. */
 static struct http_head_error parse_framing(struct http_head *head, enum http_rules rules)
 {
@@ -194,7 +183,7 @@ static struct http_head_error parse_framing(struct http_head *head, enum http_ru
         return bad_request("Content-Length and Transfer-Encoding are mutually exclusive");
     if (coding.data != NULL && !text_equals_in_any_case(coding, "chunked"))
         return bad_request("the only transfer coding is chunked, in HTTP/1.1");
-    if (length.data != NULL && !http_parse_number(length, HTTP_CONTENT_LENGTH_MAX, &head->content_length))
+    if (length.data != NULL && text_digits(length, HTTP_CONTENT_LENGTH_MAX, &head->content_length) != 0)
         return bad_request("Content-Length is not a number");
     head->is_chunked = coding.data != NULL;
     return no_fault;

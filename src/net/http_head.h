@@ -81,10 +81,6 @@ size_t http_head_size(struct view input, size_t *searched);
  * before the error. */
 struct http_head_error http_head_parse(struct view text, enum http_rules rules, struct http_head *out);
 
-/* Parses a decimal number with any number of leading zeros. Returns false if the text is not a
- * number, or the number exceeds `max`. */
-bool http_parse_number(struct view text, uint64_t max, uint64_t *out);
-
 struct http_request_line {
     struct view method, target, version;
 };

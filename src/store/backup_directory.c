@@ -490,12 +490,11 @@ size_t backup_directory_free_space(const struct backup_directory *f, const struc
 static uint64_t take_number(struct view *rest, const char *label, uint64_t max)
 {
     struct view word = text_word(rest, " \n");
-    char digits[NUMBER_TEXT_SIZE];
     uint64_t number = 0;
 
-    if (!text_skip(&word, label) || text_copy(digits, sizeof digits, word) != 0)
+    if (!text_skip(&word, label))
         return 0;
-    return text_u64(digits, max, &number) == 0 ? number : 0;
+    return text_digits(word, max, &number) == 0 ? number : 0;
 }
 
 struct backup_sent backup_directory_sent(const struct backup_directory *f)

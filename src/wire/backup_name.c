@@ -41,13 +41,10 @@ static bool take_time(struct view *rest, uint64_t *time_ms)
 static bool take_number(struct view *rest, const char *letter, uint64_t *out)
 {
     struct view field = text_cut(rest, '-');
-    char digits[sizeof "18446744073709551615"];
 
     if (!text_skip(&field, letter))
         return false;
-    if (text_copy(digits, sizeof digits, field) != 0)
-        return false;
-    return text_u64(digits, INT64_MAX, out) == 0;
+    return text_digits(field, INT64_MAX, out) == 0;
 }
 
 static bool take_member(struct view rest, char member[MEMBER_NAME_MAX])

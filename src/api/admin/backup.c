@@ -309,11 +309,10 @@ void api_backup_request(struct exchange *x)
 
 void api_backup_get_request(struct exchange *x)
 {
-    char digits[sizeof "9223372036854775807"];
     struct backup_request request;
     uint64_t id = 0;
 
-    if (text_copy(digits, sizeof digits, x->rest) != 0 || text_u64(digits, INT64_MAX, &id) != 0) {
+    if (text_digits(x->rest, INT64_MAX, &id) != 0) {
         response_send_invalid(x->request, "the path must end with the id that POST /backups has returned");
         return;
     }

@@ -13,10 +13,9 @@ enum next_tag { NEXT_IS_TAG, NEXT_IS_END, NEXT_IS_MALFORMED };
 
 static uint64_t revision_in(struct view quoted)
 {
-    char digits[21];
     uint64_t revision = FOREIGN_TAG;
 
-    if (text_copy(digits, sizeof digits, quoted) != 0 || text_u64(digits, UINT64_MAX, &revision) != 0)
+    if (text_digits(quoted, UINT64_MAX, &revision) != 0)
         return FOREIGN_TAG;
     return revision;
 }

@@ -83,16 +83,6 @@ enum err query_flag(struct view query, const char *name, bool *out)
     return 0;
 }
 
-/* ERR_INVALID, ERR_TOO_LONG. */
-static enum err parse_digits(struct view text, uint64_t max, uint64_t *out)
-{
-    char digits[24];
-
-    if (text_copy(digits, sizeof digits, text) != 0)
-        return ERR_INVALID;
-    return text_u64(digits, max, out);
-}
-
 enum err query_number(struct view query, const char *name, uint64_t max, uint64_t *out)
 {
     struct view value;
@@ -101,7 +91,7 @@ enum err query_number(struct view query, const char *name, uint64_t max, uint64_
 
     if (!text_query(query, name, &value))
         return 0;
-    err = parse_digits(value, max, &number);
+    err = text_digits(value, max, &number);
     if (err != 0)
         return err;
     if (number == 0)
@@ -148,7 +138,7 @@ enum err query_as_of(struct view value, struct service_as_of *out, struct why *w
 
     if (query_decode(value, bytes, sizeof bytes, &text) != 0)
         return why_set(why, ERR_INVALID, "the value is too long, or has a %% without two hexadecimal digits");
-    if (parse_digits(text, INT64_MAX, &number) == 0) {
+    if (text_digits(text, INT64_MAX, &number) == 0) {
         *out = (struct service_as_of){.kind = AS_OF_REVISION, .revision = number};
         return 0;
     }
@@ -167,9 +157,9 @@ enum err query_page(struct view value, struct service_page *out)
     const struct view revision = text_cut(&passed, '.');
     const bool has_dot = revision.size < value.size;
 
-    if (parse_digits(revision, INT64_MAX, &page.revision) != 0 || page.revision == 0)
+    if (text_digits(revision, INT64_MAX, &page.revision) != 0 || page.revision == 0)
         return ERR_INVALID;
-    if (has_dot && parse_digits(passed, INT64_MAX, &page.passed) != 0)
+    if (has_dot && text_digits(passed, INT64_MAX, &page.passed) != 0)
         return ERR_INVALID;
     *out = page;
     return 0;

@@ -12,10 +12,9 @@ static bool take_bytes(struct view *rest, int64_t *out)
 {
     struct view number = text_cut(rest, '.');
     const bool is_negative = text_skip(&number, "-");
-    char digits[sizeof "18446744073709551615"];
     uint64_t amount = 0;
 
-    if (text_copy(digits, sizeof digits, number) != 0 || text_u64(digits, DRY_RUN_GROWTH_MAX_BYTES, &amount) != 0)
+    if (text_digits(number, DRY_RUN_GROWTH_MAX_BYTES, &amount) != 0)
         return false;
     *out = is_negative ? -(int64_t)amount : (int64_t)amount;
     return true;

@@ -93,13 +93,11 @@ static struct view cut_line(struct view *rest)
 /* Advances *rest past the line of the destination. Returns false if there is none. */
 static bool find_destination(struct view *rest, uint64_t *destination)
 {
-    char digits[sizeof "18446744073709551615"];
-
     while (rest->size > 0) {
         struct view line = cut_line(rest);
 
-        if (text_skip(&line, "destination ") && text_copy(digits, sizeof digits, line) == 0)
-            return text_u64(digits, UINT64_MAX, destination) == 0;
+        if (text_skip(&line, "destination "))
+            return text_digits(line, UINT64_MAX, destination) == 0;
     }
     return false;
 }

@@ -67,13 +67,9 @@ static bool parse_time(struct view field, uint64_t *ms)
 /* The field is a letter, followed by digits. */
 static bool parse_number(struct view field, const char *letter, uint64_t *out)
 {
-    char digits[sizeof "18446744073709551615"];
-
     if (!text_skip(&field, letter))
         return false;
-    if (text_copy(digits, sizeof digits, field) != 0)
-        return false;
-    return text_u64(digits, INT64_MAX, out) == 0;
+    return text_digits(field, INT64_MAX, out) == 0;
 }
 
 /* Parses the fields that follow the first revision. */

@@ -124,12 +124,11 @@ static bool read_time_ago(const char *text, uint64_t *utc_ms)
 static bool read_seconds(const char *text, uint64_t *utc_ms)
 {
     struct view fraction = view_of_text(text);
-    char whole[TYPED_MAX];
     uint64_t seconds = 0, ms = 0, weight = 100;
 
-    if (!text_skip(&fraction, "@") || text_copy(whole, sizeof whole, text_cut(&fraction, '.')) != 0)
+    if (!text_skip(&fraction, "@"))
         return false;
-    if (text_u64(whole, SECONDS_LAST, &seconds) != 0)
+    if (text_digits(text_cut(&fraction, '.'), SECONDS_LAST, &seconds) != 0)
         return false;
     for (size_t i = 0; i < fraction.size; i++, weight /= 10) {
         if (!isdigit(fraction.data[i]))

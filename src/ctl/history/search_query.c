@@ -87,11 +87,9 @@ static struct revisions revisions_of_period(const struct arguments *args, struct
 
 static uint64_t parse_position_part(struct view digits, const char *position)
 {
-    char text[ARGUMENT_BEFORE_SIZE];
     uint64_t number = 0;
 
-    CHECK(text_copy(text, sizeof text, digits) == 0);
-    if (text_u64(text, INT64_MAX, &number) != 0)
+    if (text_digits(digits, INT64_MAX, &number) != 0)
         errx(EXIT_USAGE, "-before takes a revision, or a position that raftctl history printed, not \"%s\"", position);
     return number;
 }
