@@ -284,6 +284,8 @@ raftctl_SOURCES = \
 	src/ctl/rebuild/proof_results.h \
 	src/ctl/rebuild/rebuild.c \
 	src/ctl/rebuild/rebuild.h \
+	src/ctl/rebuild/users_gap.c \
+	src/ctl/rebuild/users_gap.h \
 	src/ctl/top/top.c \
 	src/ctl/top/top_cells.c \
 	src/ctl/top/top_cells.h \

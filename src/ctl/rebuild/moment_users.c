@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/search_tree.h"
 #include "ctl/archive_files/change_file.h"
-#include "ctl/rebuild/base_file.h"
+#include "ctl/rebuild/users_gap.h"
 #include "wire/auth/auth_step.h"
 
 struct search {
@@ -16,6 +16,7 @@ struct search {
     const struct archive_name *base;
     struct archive_point moment; /* its revision is at least that of `base` */
     uint64_t end_revision;       /* the series has no later one */
+    raft_index last_index;       /* no later entry precedes the moment */
     struct moment_users users;
     struct bytes text; /* the parts of a step so far */
     bool has_passed_moment;
@@ -90,7 +91,10 @@ static void take_checkpoint(struct search *s, const struct checkpoint *c)
     bytes_append(&s->text, c->step.text.data, c->step.text.size);
     if (c->step.text.size > 0 && c->auth_state != 0)
         take_step(s);
-    s->has_passed_moment |= is_past_moment(s, c->point);
+    if (is_past_moment(s, c->point)) {
+        s->has_passed_moment = true;
+        s->last_index = MIN(s->last_index, c->point.revision);
+    }
     if (s->is_decided || !s->has_passed_moment)
         return;
     if (c->point.revision == s->users.index) /* no entry has followed */
@@ -154,38 +158,39 @@ static void read_files(struct search *s, size_t later_base)
     }
 }
 
-static void read_later_base(struct search *s, size_t entry)
+/* If the archive says nothing about users, the archiver may not read them, or there are none. */
+static bool is_silent_about_users(const struct search *s, const struct dump_header *base, size_t later_base)
 {
-    struct base_file b;
-
-    base_file_open(&b, s->catalogue, entry);
-    decide(s, b.in->err == 0 ? auth_state_of(&b.in->header.metadata.auth) : 0);
-    base_file_close(&b);
+    if (s->is_decided || later_base < s->catalogue->count)
+        return false;
+    return !auth_metadata_is_used(&base->metadata.auth) && s->users.index == base->position.index;
 }
 
-/* If the archive says nothing about users, the archiver may not read them, or there are none. */
 struct moment_users moment_users_find(struct catalogue *c, struct rebuild_plan plan, const struct dump_header *base)
 {
     struct search s = {.catalogue = c,
                        .base = &c->entries[plan.base].name,
                        .moment = {MAX(plan.revision, base->position.index), plan.time_ms},
-                       .users = {.is_certain = true, .auth = base->metadata.auth, .index = base->position.index},
+                       .users = {.auth = base->metadata.auth, .index = base->position.index},
                        .text.limit = BYTES_NO_LIMIT};
 
-    if (plan.revision <= s.base->last.revision && plan.time_ms <= s.base->last.time_ms)
+    s.users.is_certain = plan.revision <= s.base->last.revision && plan.time_ms <= s.base->last.time_ms;
+    if (s.users.is_certain)
         return s.users;
     for (const struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {
         if (is_usable(&s, e))
             s.end_revision = MAX(s.end_revision, e->reach.revision);
     }
+    s.last_index = plan.time_ms != 0 ? s.end_revision : plan.revision;
 
     const size_t later_base = find_later_base(&s, plan.base);
     read_files(&s, later_base);
-    if (!s.is_decided && later_base < c->count)
-        read_later_base(&s, later_base);
-    if (!s.is_decided)
-        s.users.is_certain = !auth_metadata_is_used(&base->metadata.auth) && s.users.index == base->position.index;
     bytes_clear(&s.text);
+
+    const struct users_gap gap = {
+        .plan = plan, .auth = s.users.auth, .known = s.users.index, .last = s.last_index, .later_base = later_base};
+    if (!s.users.is_certain)
+        s.users.is_certain = is_silent_about_users(&s, base, later_base) || users_gap_has_no_change(c, gap);
     return s.users;
 }
 

@@ -1,9 +1,9 @@
 /* moment_users.h -- finds the users, roles and rate limits of a moment: those of the base backup,
  * with the steps (wire/auth/auth_step.h) that the checkpoints have recorded since.
  *
- * Steps can be missing, and releases before 0.10.0 recorded none. So the result counts only if it
- * equals the first state that the archive has from the moment on, in a checkpoint, a step or a
- * base backup. Only the changed records are kept in memory. */
+ * Steps can be missing. So the result counts only if it equals the first state that a checkpoint or
+ * a step has from the moment on, or if users_gap.h proves it. Only the changed records are kept in
+ * memory. */
 #ifndef CTL_REBUILD_MOMENT_USERS_H
 #define CTL_REBUILD_MOMENT_USERS_H
 

@@ -115,7 +115,8 @@ gives 2 'has not recorded the users' backup -archive "$archive" -revision "${rev
 gives 0 saved backup -archive "$archive" -revision "${revisions[unknown]}" -keys-only keys.dump
 equals "its keys are available" unknown "$(ctl get moment -from keys.dump)"
 check "the moments before the gap are rebuilt" rebuilds secured -revision "${revisions[secured]}"
-check "so are those after it" rebuilds later
+check "so is one that only changes of keys lead to" rebuilds known -revision "${revisions[known]}"
+check "and those after the gap" rebuilds later
 leased=(-archive "$archive" -revision "${revisions[leased]}" -keys-only)
 gives 2 'lacks the TTL of 1 lease.*-force=incomplete' backup "${leased[@]}" none.dump
 prints_nothing "a refusal leaves no file" find . -name 'none.dump*'
@@ -130,5 +131,20 @@ moment restarted
 is_archived
 check "the archive goes on" rebuilds restarted
 check "without a base" has_bases 3
+end_archiver TERM
+
+# ---- the next base shows when a missed user was added ----
+
+as_ops lease/grant '{"ID":8,"TTL":86400}'
+moment without
+ctl user add late read -out late.token 2>/dev/null
+moment with
+moment beyond
+restart_member
+start_archiver
+eventually "that gap causes a base too" 10 has_bases 4
+is_archived
+check "the moment before the user is rebuilt" rebuilds without -revision "${revisions[without]}"
+gives 2 'has not recorded the users' backup -archive "$archive" -revision "${revisions[with]}" none.dump
 end_archiver TERM
 finish
