@@ -184,6 +184,7 @@ RAFTD_LIBRARY([NGHTTP2], [libnghttp2], [1.43], [libnghttp2-dev])
 RAFTD_LIBRARY([YAML], [yaml-0.1], [0.1], [libyaml-dev])
 RAFTD_LIBRARY([JANSSON], [jansson], [2.11], [libjansson-dev])
 RAFTD_LIBRARY([CURL], [libcurl], [7.76], [libcurl4-openssl-dev])
+RAFTD_LIBRARY([PCRE2], [libpcre2-8], [10.30], [libpcre2-dev])
 RAFTD_LIBRARY([CHECK], [check], [0.15], [check])
 
 AS_IF([command -v apt-get >/dev/null],

@@ -47,6 +47,7 @@ nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/response.h src/api/* src/etcd/* src/cmd/main.c src/cmd/preflight/members.c src/dev/* src/server/join/etcd_peer.c src/server/join/join.c src/server/join/takeover_report.c src/etcd_files/etcd_membership.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 yaml.h:     src/base/yaml_syntax.c src/cmd/as_etcd/config_file.c src/ctl/import/yaml.c
+pcre2.h:    src/ctl/key_sets/sensitive.c
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
 openssl/evp.h: src/cmd/offline/convert.c src/etcd/admin/maintenance.c src/net/secret.c src/net/self_signed.c src/etcd_files/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_ca.c src/wire/content.c src/base/chain.c

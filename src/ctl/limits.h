@@ -179,6 +179,13 @@ constexpr size_t DIRECTORY_READ_BYTES = 65536;
 /* Before it changes many keys, raftctl prints a preview. Without -diff, the preview lists at most
  * this many keys for each kind of change, such as created or deleted. */
 constexpr unsigned PREVIEW_KEYS_MAX = 20;
+/* A value is masked as a whole if more secrets than this overlap in it, which keeps the time
+ * linear, or if a pattern needs more memory than this to backtrack. */
+constexpr unsigned MASK_DEPTH_MAX = 32;
+constexpr unsigned SENSITIVE_HEAP_MAX_KIB = 64 << 10;
+/* Room for the list SECRETS in console/secrets.js, and for the capturing groups of one pattern. */
+constexpr unsigned SENSITIVE_PATTERNS_MAX = 16;
+constexpr unsigned SENSITIVE_GROUPS_MAX = 8;
 /* A message about a problem names this many keys, each cut to this many characters, and counts the
  * others. */
 constexpr unsigned KEY_NAMES_MAX = 5;

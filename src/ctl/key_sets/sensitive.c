@@ -1,83 +1,125 @@
 #include "ctl/key_sets/sensitive.h"
 
-#include <stdcountof.h>
-#include <string.h>
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
 
+#include "base/check.h"
 #include "base/text.h"
+#include "ctl/limits.h"
 
-static bool is_lower(uint8_t c)
+static const char source[] = {
+#embed "../../console/secrets.js" suffix(, '\0')
+};
+
+static struct {
+    pcre2_code *key, *manifest, *manifest_data;
+    pcre2_code *secrets[SENSITIVE_PATTERNS_MAX];
+    size_t count;
+    pcre2_match_data *match;
+} patterns;
+
+/* ---- the patterns ---- */
+
+/* Returns the text between a constant's delimiters. */
+static struct view find_constant(struct view name, const char *opening, char closing)
 {
-    return c >= 'a' && c <= 'z';
+    bytes_auto_t head = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&head, "\nconst %.*s = %s", (int)name.size, name.data, opening);
+    const char *found = memmem(source, sizeof source, head.data, head.size);
+    CHECK(found != NULL);
+
+    struct view rest = view_of_text(found + head.size);
+    return text_cut(&rest, closing);
 }
 
-static bool is_upper(uint8_t c)
+/* Appends a pattern, with each ${NAME} replaced as in JavaScript. */
+static void expand(struct bytes *out, struct view name)
 {
-    return c >= 'A' && c <= 'Z';
+    struct view rest = find_constant(name, "raw`", '`');
+
+    while (rest.size > 0) {
+        if (text_skip(&rest, "${")) {
+            expand(out, text_cut(&rest, '}'));
+        } else {
+            bytes_append(out, rest.data, 1);
+            rest = view_of(rest.data + 1, rest.size - 1);
+        }
+    }
 }
 
-/* Whether a word may begin or end before key.data[at]: as in DB_PASS and dbPass, but not bypass. */
-static bool is_word_boundary(struct view key, size_t at)
+static pcre2_code *compile(struct view name)
 {
-    if (at == 0 || at == key.size)
-        return true;
-    const uint8_t before = key.data[at - 1], after = key.data[at];
+    bytes_auto_t pattern = {.limit = BYTES_NO_LIMIT};
+    int error;
+    size_t offset;
 
-    if (is_lower(before))
-        return !is_lower(after);
-    return !is_upper(before) || !(is_lower(after) || is_upper(after));
+    bytes_printf(&pattern, "(*LF)(*LIMIT_HEAP=%u)", SENSITIVE_HEAP_MAX_KIB);
+    expand(&pattern, name);
+    pcre2_code *code =
+        pcre2_compile(pattern.data, pattern.size, PCRE2_DOTALL | PCRE2_DOLLAR_ENDONLY, &error, &offset, NULL);
+    CHECK(code != NULL);
+    (void)pcre2_jit_compile(code, PCRE2_JIT_COMPLETE); /* only for speed */
+    return code;
 }
 
-/* Whether `rest` begins with the two parts, in any case, with at most one separator between
- * them. */
-static bool begins_with_parts(struct view rest, const char *first, const char *second)
+static void compile_once(void)
 {
-    if (!text_skip(&rest, first))
-        return false;
-    if (rest.size > 0 && memchr("-_. ", rest.data[0], 4) != NULL)
-        rest = view_of(rest.data + 1, rest.size - 1);
-    return text_skip(&rest, second);
+    if (patterns.match != NULL)
+        return;
+    patterns.key = compile(view_of_text("SENSITIVE_KEY"));
+    patterns.manifest = compile(view_of_text("MANIFEST"));
+    patterns.manifest_data = compile(view_of_text("MANIFEST_DATA"));
+    for (struct view names = find_constant(view_of_text("SECRETS"), "[", ']'); names.size > 0;) {
+        CHECK(patterns.count < SENSITIVE_PATTERNS_MAX);
+        patterns.secrets[patterns.count++] = compile(text_word(&names, ", \n"));
+    }
+    patterns.match = pcre2_match_data_create(SENSITIVE_GROUPS_MAX + 1, NULL);
+    CHECK_ALLOC(patterns.match != NULL);
 }
 
-static bool is_sensitive_at(struct view key, size_t at)
+/* ---- matching ---- */
+
+static bool may_match(const pcre2_code *pattern, struct view text)
 {
-    static const char *const parts[][2] = {{"pass", "word"}, {"pass", "wd"},     {"pass", "phrase"},
-                                           {"api", "key"},   {"private", "key"}, {"pwd", ""},
-                                           {"secret", ""},   {"token", ""},      {".env", ""}};
-    struct view rest = view_of(key.data + at, key.size - at);
-
-    for (size_t i = 0; i < countof(parts); i++)
-        if (begins_with_parts(rest, parts[i][0], parts[i][1]))
-            return true;
-    if (!text_skip(&rest, "pass") && !text_skip(&rest, "pw"))
-        return false;
-    return is_word_boundary(key, at) && is_word_boundary(key, key.size - rest.size);
-}
-
-static bool has_sensitive_word(struct view key)
-{
-    for (size_t at = 0; at < key.size; at++)
-        if (is_sensitive_at(key, at))
-            return true;
-    return false;
-}
-
-bool sensitive_field(struct view name)
-{
-    const size_t size = strlen("key");
-
-    if (has_sensitive_word(name))
-        return true;
-    if (text_equals_in_any_case(name, "authorization"))
-        return true;
-    if (name.size <= size || !is_word_boundary(name, name.size - size))
-        return false;
-    return text_equals_in_any_case(view_of(name.data + name.size - size, size), "key");
+    return text.size > 0 &&
+           pcre2_match(pattern, text.data, text.size, 0, 0, patterns.match, NULL) != PCRE2_ERROR_NOMATCH;
 }
 
 bool sensitive_key(struct view key)
 {
-    const uint8_t *slash = key.size > 0 ? memrchr(key.data, '/', key.size) : NULL;
-    const size_t begin = slash != NULL ? (size_t)(slash + 1 - key.data) : 0;
+    compile_once();
+    return may_match(patterns.key, key);
+}
 
-    return has_sensitive_word(key) || sensitive_field(view_of(key.data + begin, key.size - begin));
+static enum err visit_matches(const pcre2_code *pattern, struct view text, sensitive_visit *visit, void *context)
+{
+    const size_t *offsets = pcre2_get_ovector_pointer(patterns.match);
+    enum err err = 0;
+
+    for (size_t at = 0; at < text.size && err == 0; at = offsets[0] + 1) {
+        const int count = pcre2_match(pattern, text.data, text.size, at, 0, patterns.match, NULL);
+
+        if (count == PCRE2_ERROR_NOMATCH)
+            break;
+        if (count <= 0)
+            return ERR_TOO_LONG;
+        if (count == 1) /* no group has taken part */
+            err = visit(context, (struct sensitive_match){offsets[1], SENSITIVE_FIELD});
+        else
+            err = visit(context, (struct sensitive_match){offsets[2 * count - 2], offsets[2 * count - 1]});
+    }
+    return err;
+}
+
+enum err sensitive_find(struct view text, sensitive_visit *visit, void *context)
+{
+    enum err err = 0;
+
+    compile_once();
+    for (size_t i = 0; i < patterns.count && err == 0; i++)
+        err = visit_matches(patterns.secrets[i], text, visit, context);
+    if (err == 0 && may_match(patterns.manifest, text))
+        err = visit_matches(patterns.manifest_data, text, visit, context);
+    return err;
 }

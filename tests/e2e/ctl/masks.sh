@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # raftctl's previews and the console mask the same secrets, and raftctl prints no terminal escapes.
-# tests/ctl/test_mask has the exact extent of each secret within a value.
+# tests/ctl/masks.json has the cases of each rule, which tests/ctl/test_mask checks for raftctl.
 . "$(dirname "$0")/../lib.sh"
 begin 31
 . "$top/tests/e2e/ctl/lib.sh"
@@ -8,10 +8,8 @@ exec </dev/null
 RAFTCTL_SERVERS=$(at 1)
 start_cluster 1
 
-sensitive=(password DB_PASSWORD pass-word passwd passphrase pass.phrase pwd clientSecret TOKEN api_key apiKey API-KEY
-    'api key' private_key privateKey app.env DB_PASS dbPass pass passFile pw db.pw2 'é pass' APP_KEY
-    signingKey api__key Authorization)
-ordinary=(bypass passage PASSIVE compass upward PWM api monkey key private environment)
+sensitive=(password 'é pass' APP_KEY aws_credential)
+ordinary=(bypass api key)
 expected=$(printf '%s\n' "${sensitive[@]}" | sort)
 
 mkdir files
@@ -52,29 +50,10 @@ done <<'END'
 AGE-SECRET-KEY-1hunter2
 key: LS0tLS1CRUdJTihunter2
 postgres://shop:hunter2@db/shop
-"redis:\\/\\/:hunter2@db"
+aws_credential=hunter2
 {"host": "db", "password": "hunter2"}
-DB_PASS=hunter2\r\n
-tokens:\n- hunter2
-secrets:\n  a: hunter2
-- {name: API_KEY, value: hunter2}
-<password encrypted="false">hunter2</password>
-<entry key="db.password">hunter2</entry>
-<name>db.password</name><value>hunter2</value>
-passwords[0]=hunter2
-a: 1\n token:hunter2
-run --password hunter2
-Authorization: Bearer hunter2
-APP_KEY=hunter2
-shop:hunter2@tcp(db)/shop
 kind: Secret\nstringData:\n  dsn: hunter2
 kind: ConfigMap\ndata:\n  a: b
-{"use_token":true, "key": "a", "monkey": 1}
-image: vault/secrets-operator:1.2
------BEGIN CERTIFICATE-----\nabc\n-----END CERTIFICATE-----
-http://host:8080/a@b ssh://git@host:22
-{"password": "", "bypass": 1}
-password=\nuser=u
 a token expires
 END
 printf 'pw=hunter2' | iconv -t UTF-16LE >values/$n
@@ -107,12 +86,22 @@ lacks "history KEY masks secrets within values" hunter2 ctl history v/15
 lacks "also in a diff" hunter2 ctl history v/15 -diff
 
 if has_node; then
-    cp "$top"/src/console/secrets.js .
-    echo '{"type": "module"}' >package.json
-    equals "the console masks these keys" "$expected" "$(node -e 'import("./secrets.js").then(({isSensitive}) =>
-        console.log(process.argv.slice(1).filter(isSensitive).join("\n")))' "${sensitive[@]}" "${ordinary[@]}" | sort)"
-    equals "and these values" "$secrets" "$(node -e 'import("./secrets.js").then(({containsSecret}) => console.log(
-        fs.readdirSync("values").filter(name => containsSecret(fs.readFileSync("values/" + name, "latin1"))).join(" ")))')"
+    cp "$top"/src/console/secrets.js secrets.mjs
+    prints_nothing "the console agrees with each case" node --input-type=module - "$top/tests/ctl/masks.json" <<'END'
+import {readFileSync} from 'node:fs';
+import {containsSecret, isSensitive} from './secrets.mjs';
+
+const cases = JSON.parse(readFileSync(process.argv[2], 'latin1'));
+const hidesSecret = piece => !containsSecret(`${piece.repeat((2 << 20) / piece.length)}\xff a://u:x@h`);
+const failures = [
+  ...cases.sensitive_keys.filter(key => !isSensitive(key)),
+  ...cases.ordinary_keys.filter(isSensitive),
+  ...cases.secrets.filter(([value]) => !containsSecret(value)),
+  ...cases.ordinary_values.filter(containsSecret),
+  ...cases.repeated.filter(hidesSecret),
+];
+for (const failure of failures) console.log(JSON.stringify(failure));
+END
 else
     skip_part "the console's rules need Node.js 26"
 fi
