@@ -295,18 +295,6 @@ static enum err take_origin(struct options *o, struct view typed, struct why *wh
     return 0;
 }
 
-static enum err take_origins(struct options *o, struct why *why)
-{
-    struct view rest = text_trim(view_of_text(o->cors), "," BLANKS);
-
-    do {
-        if (take_origin(o, text_word(&rest, "," BLANKS), why) != 0)
-            return ERR_INVALID;
-    } while (rest.size > 0);
-    o->cors = o->origins;
-    return 0;
-}
-
 /* A name may be given as a URL, because a proxy's address is usually known as one. */
 static enum err take_allowed_host(struct options *o, struct view typed, struct why *why)
 {
@@ -325,15 +313,19 @@ static enum err take_allowed_host(struct options *o, struct view typed, struct w
     return 0;
 }
 
-static enum err take_allowed_hosts(struct options *o, struct why *why)
+typedef enum err item_taker(struct options *o, struct view typed, struct why *why);
+
+/* `take` appends each item's normal form to `normal`, which then replaces *list. An empty list has
+ * one empty item, so that it is rejected. */
+static enum err take_items(struct options *o, const char **list, item_taker *take, const char *normal, struct why *why)
 {
-    struct view rest = text_trim(view_of_text(o->allowed_hosts), "," BLANKS);
+    struct view rest = text_trim(view_of_text(*list), "," BLANKS);
 
     do {
-        if (take_allowed_host(o, text_word(&rest, "," BLANKS), why) != 0)
+        if (take(o, text_word(&rest, "," BLANKS), why) != 0)
             return ERR_INVALID;
     } while (rest.size > 0);
-    o->allowed_hosts = o->host_names;
+    *list = normal;
     return 0;
 }
 
@@ -583,9 +575,9 @@ enum err options_complete(struct options *o, struct why *why)
         own_address(o, o->peer_port, o->peer);
     if (o->metrics != NULL && take_metrics(o, why) != 0)
         return ERR_INVALID;
-    if (o->cors != NULL && take_origins(o, why) != 0)
+    if (o->cors != NULL && take_items(o, &o->cors, take_origin, o->origins, why) != 0)
         return ERR_INVALID;
-    if (o->allowed_hosts != NULL && take_allowed_hosts(o, why) != 0)
+    if (o->allowed_hosts != NULL && take_items(o, &o->allowed_hosts, take_allowed_host, o->host_names, why) != 0)
         return ERR_INVALID;
     if (o->snapshot_format != NULL && take_snapshot_format(o, why) != 0)
         return ERR_INVALID;
