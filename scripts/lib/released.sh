@@ -34,7 +34,7 @@ continue_after_failures() {
     find "$1" -name '*.sh' -exec sed -i -E 's/\[ "?\$not_oks"? = 0 \] \|\|/true ||/' {} +
 }
 
-# replace_user_checks DIRECTORY: takes that step of raftd-upgrading(7), because several tests prepare
+# replace_user_checks DIRECTORY: takes that step of raftd-upgrading(7). Several tests prepare
 # their clusters with the removed alias.
 replace_user_checks() {
     find "$1" -name '*.sh' -exec sed -i 's/user checks on/auth enable/; s/user checks off/auth disable/' {} +

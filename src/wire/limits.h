@@ -148,7 +148,7 @@ constexpr unsigned CHANGES_OUTPUTS_FULL = 4 << 20;
  * the applier reloads all users and roles. */
 constexpr unsigned CHANGES_AUTH_MAX = 8 << 20;
 /* Maximum size of the records in a step of the users (auth_step.h), and of the recent steps that a
- * member keeps; a new user takes about 200 bytes. An archiver that misses a step takes a base
+ * member holds; a new user needs about 200 bytes. An archive that misses a step needs a new base
  * backup. */
 constexpr size_t AUTH_STEP_MAX_BYTES = 256 << 10;
 constexpr size_t AUTH_STEPS_KEPT_BYTES = 2 << 20;

@@ -6,7 +6,6 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "raft/raft.h"
 #include "wire/auth/auth_step.h"
 
 struct node;

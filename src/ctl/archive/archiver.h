@@ -88,7 +88,7 @@ struct bases {
     bool is_further_base; /* the running download's period already has a base backup */
     struct backoff pause; /* limits the rate of such downloads */
     uint64_t refresh_ms;  /* the earliest refresh of an unchanged store, by clock_now_ms */
-    /* The last users.after_gap of the stream that a base backup, or the running download, covers. */
+    /* The last users.after_gap that a base backup, or the running download, covers. */
     uint64_t saved_users_state, pending_users_state;
 };
 

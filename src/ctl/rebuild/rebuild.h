@@ -13,7 +13,7 @@ struct rebuild_plan {
     size_t base; /* the index of its entry */
     /* The backup has the changes up to this revision, which the base backup's period must reach. */
     uint64_t revision;
-    /* Unless it is 0, the users are those of this time, at which the keys still had that revision. */
+    /* Unless it is 0, the users are those of this time, when the keys still had that revision. */
     uint64_t time_ms;
 };
 

@@ -19,7 +19,7 @@ end_archiver() {
     unset 'pids[archiver]'
 } 2>/dev/null
 
-# restart_for_base [OPTION...]: a new archiver takes a base if users have changed since the last one.
+# restart_for_base [OPTION...]: a new archiver takes a base after a recorded change of users.
 restart_for_base() {
     eventually "the change of users is archived" 10 has_archived "$(applied_of 1)"
     end_archiver TERM

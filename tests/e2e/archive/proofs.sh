@@ -299,7 +299,7 @@ start_archiver
 eventually "an archive has a base" 10 has_checked_base 1
 ctl put rotten 1
 ctl user add second read:app/ >/dev/null 2>&1
-restart_for_base
+restart_for_base -keep 30d
 eventually "and a second one" 10 has_proven_base 2
 set_key tail 2
 find_tail_file() {
