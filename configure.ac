@@ -167,24 +167,17 @@ AC_CHECK_HEADER([civetweb.h],
   [RAFTD_MISSING([civetweb], [libcivetweb-dev])])
 LIBS=$raftd_saved_libs
 
-# mg_get_thread_pointer is new in civetweb 1.12.
-AS_IF([test -n "$CIVETWEB_LIBS"],
-  [AC_CHECK_DECL([mg_get_thread_pointer], [],
-     [AC_COMPUTE_INT([raftd_minor], [CIVETWEB_VERSION_MINOR], [#include <civetweb.h>], [raftd_minor="9 or earlier"])
-      raftd_too_old="civetweb 1.12 or later (found 1.$raftd_minor)"],
-     [#include <civetweb.h>])])
-
-# XXH3's results are stable since xxHash 0.8.0, and raftd uses the API of OpenSSL 3. The minimums of
-# nghttp2 and libcurl are RHEL 9's versions, the oldest that were tested.
-RAFTD_LIBRARY([LMDB], [lmdb], [0.9.22], [liblmdb-dev])
-RAFTD_LIBRARY([XXHASH], [libxxhash], [0.8.0], [libxxhash-dev])
+# The minimums are the versions of Debian 12. Its nghttp2 has the limit on stream resets
+# (CVE-2023-44487), which otherwise needs 1.57.
+RAFTD_LIBRARY([LMDB], [lmdb], [0.9.24], [liblmdb-dev])
+RAFTD_LIBRARY([XXHASH], [libxxhash], [0.8.1], [libxxhash-dev])
 RAFTD_LIBRARY([CRYPTO], [libssl], [3.0.0], [libssl-dev], [libcrypto])
 RAFTD_LIBRARY([CRYPT], [libxcrypt], [4.4], [libcrypt-dev])
-RAFTD_LIBRARY([NGHTTP2], [libnghttp2], [1.43], [libnghttp2-dev])
-RAFTD_LIBRARY([YAML], [yaml-0.1], [0.1], [libyaml-dev])
-RAFTD_LIBRARY([JANSSON], [jansson], [2.11], [libjansson-dev])
-RAFTD_LIBRARY([CURL], [libcurl], [7.76], [libcurl4-openssl-dev])
-RAFTD_LIBRARY([PCRE2], [libpcre2-8], [10.30], [libpcre2-dev])
+RAFTD_LIBRARY([NGHTTP2], [libnghttp2], [1.52], [libnghttp2-dev])
+RAFTD_LIBRARY([YAML], [yaml-0.1], [0.2.5], [libyaml-dev])
+RAFTD_LIBRARY([JANSSON], [jansson], [2.14], [libjansson-dev])
+RAFTD_LIBRARY([CURL], [libcurl], [7.88], [libcurl4-openssl-dev])
+RAFTD_LIBRARY([PCRE2], [libpcre2-8], [10.42], [libpcre2-dev])
 RAFTD_LIBRARY([CHECK], [check], [0.15], [check])
 
 AS_IF([command -v apt-get >/dev/null],
@@ -195,14 +188,6 @@ AS_IF([test -n "$raftd_too_old"],
 Select newer libraries with PKG_CONFIG_PATH, CPPFLAGS and LDFLAGS, or use the container image
 (man/raftd-containers.7).${raftd_missing:+ It also needs $raftd_missing: $raftd_advice}])])
 AS_IF([test -n "$raftd_missing"], [AC_MSG_ERROR([raftd needs $raftd_missing: $raftd_advice])])
-
-# This function is new in nghttp2 1.57, but distributions have added it to older versions.
-raftd_saved_libs=$LIBS
-LIBS="$NGHTTP2_LIBS $LIBS"
-AC_CHECK_FUNC([nghttp2_option_set_stream_reset_rate_limit], [],
-  [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -DNGHTTP2_LACKS_RESET_LIMIT=1"
-   AC_MSG_WARN([this nghttp2 cannot limit HTTP/2 stream resets (CVE-2023-44487); update it before serving untrusted clients])])
-LIBS=$raftd_saved_libs
 
 # A test alone wants it: power cuts of real members.
 PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.10], [raftd_fuse=yes], [raftd_fuse=no])

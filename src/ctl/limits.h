@@ -38,8 +38,6 @@ constexpr uint64_t CAN_STOP_PAUSE_US = 250000;
 /* Maximum size of a -cert file that raftctl reads into memory. For a larger file, it passes the
  * path to libcurl. */
 constexpr int CLIENT_CERT_FILE_MAX_BYTES = 1 << 20;
-/* Maximum size of a response's head, as in libcurl 8.3. A longer head fails the request. */
-constexpr size_t CLIENT_HEAD_MAX_BYTES = 300 << 10;
 /* After a token is rejected, raftctl rereads the token file. If the file is being replaced just
  * then, raftctl waits at most this long for the new token. */
 constexpr uint64_t CLIENT_TOKEN_FILE_WAIT_MS = 10000;

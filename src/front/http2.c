@@ -268,9 +268,7 @@ static nghttp2_session *session_new(struct http2 *h)
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
     nghttp2_option_set_no_http_messaging(options, 1); /* etcdctl sends a URL as its :authority */
-#ifndef NGHTTP2_LACKS_RESET_LIMIT
     nghttp2_option_set_stream_reset_rate_limit(options, HTTP2_RESETS_A_SECOND, HTTP2_RESETS_A_SECOND);
-#endif
     if (nghttp2_session_server_new2(&session, callbacks, h, options) != 0)
         DIE("out of memory");
     nghttp2_session_callbacks_del(callbacks);

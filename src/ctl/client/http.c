@@ -28,7 +28,6 @@ struct transfer {
     CURL *curl;
     const struct http_server *server;
     const struct http_request *request;
-    struct bytes head; /* the lines of the response's head, trimmed, each followed by a NUL */
     struct bytes *body;
     uint64_t active_at_ms; /* when bytes were last sent, or while_waiting has last returned */
     bool stream_has_begun;
@@ -172,36 +171,12 @@ static int note_progress(void *context, curl_off_t to_receive, curl_off_t receiv
     return 0;
 }
 
-/* libcurl calls it with each line of a head or trailer. curl_easy_header needs libcurl 7.84. */
-static size_t receive_head(char *data, size_t one, size_t size, void *context)
-{
-    struct transfer *t = context;
-    const struct view line = text_trim(view_of(data, size), " \t\r\n");
-
-    if (view_starts_with(line, view_of_text("HTTP/"))) /* it may follow "100 Continue" */
-        bytes_reset(&t->head);
-    if (t->head.size + line.size >= CLIENT_HEAD_MAX_BYTES)
-        return 0;
-    bytes_append(&t->head, line.data, line.size);
-    bytes_append_char(&t->head, '\0');
-    return one * size;
-}
-
 /* The value of the header with this name, counted from 0; "" if there is none. */
 static const char *nth_header(const struct transfer *t, const char *name, size_t n)
 {
-    for (struct view rest = bytes_view(&t->head); rest.size > 0;) {
-        struct view line = text_cut(&rest, '\0');
+    struct curl_header *found = NULL;
 
-        if (line.size == 0) /* trailers follow */
-            break;
-        if (!text_equals_in_any_case(text_cut(&line, ':'), name))
-            continue;
-        if (n == 0)
-            return line.size > 0 ? (const char *)text_trim(line, " \t").data : "";
-        n--;
-    }
-    return "";
+    return curl_easy_header(t->curl, name, n, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : "";
 }
 
 static const char *header(const struct transfer *t, const char *name)
@@ -463,7 +438,6 @@ static void transfer(const struct http_server *server, const char *resolved_name
         .curl = curl_easy_init(),
         .server = server,
         .request = r,
-        .head = {.limit = BYTES_NO_LIMIT},
         .body = body,
         .active_at_ms = clock_now_ms(),
     };
@@ -481,8 +455,6 @@ static void transfer(const struct http_server *server, const char *resolved_name
         curl_easy_setopt(t.curl, CURLOPT_POSTFIELDS, r->body.data);
     }
     curl_easy_setopt(t.curl, CURLOPT_ERRORBUFFER, t.error);
-    curl_easy_setopt(t.curl, CURLOPT_HEADERFUNCTION, receive_head);
-    curl_easy_setopt(t.curl, CURLOPT_HEADERDATA, &t);
     curl_easy_setopt(t.curl, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(t.curl, CURLOPT_WRITEDATA, &t);
     if (r->progress != NULL) {
@@ -498,7 +470,6 @@ static void transfer(const struct http_server *server, const char *resolved_name
         read_failure(&t, server, result, response);
     response->has_broken_off = t.stream_has_begun && result != CURLE_OK;
     curl_easy_cleanup(t.curl);
-    bytes_clear(&t.head);
     curl_slist_free_all(resolved_names);
     curl_slist_free_all(headers);
 }

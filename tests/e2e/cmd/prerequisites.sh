@@ -112,13 +112,13 @@ CC=gcc-16 PATH=$dir/compilers:$PATH check "but not if CC names another" fails ha
 # ---- libraries ----
 
 mkdir modules
-for module in libssl=1.1.1 libnghttp2=1.33.0 libcurl=7.76.1; do
+for module in libssl=1.1.1 libnghttp2=1.33.0 libcurl=7.88.1; do
     printf 'Name: mock\nDescription: mock\nVersion: %s\n' "${module#*=}" >"modules/${module%=*}.pc"
 done
 output=$(PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$dir/modules "$top/configure" -q 2>&1)
 equals "configure refuses old libraries" 1 $?
 matches "configure names the versions needed and found" \
-    'needs libssl 3.0.0 or later \(found 1.1.1\), libnghttp2 1.43 or later \(found 1.33.0\)\.' "$output"
+    'needs libssl 3.0.0 or later \(found 1.1.1\), libnghttp2 1.52 or later \(found 1.33.0\)\.' "$output"
 matches "configure advises installing only the absent libraries" \
     ' liblmdb-dev libxxhash-dev libcrypt-dev libyaml-dev libjansson-dev libpcre2-dev check$' "$output"
 finish
