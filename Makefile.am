@@ -105,6 +105,7 @@ EXTRA_DIST += \
 	scripts/build/find-compiler.sh \
 	scripts/build/make-relocatable.sh \
 	scripts/check/advice.py \
+	scripts/check/banned.sh \
 	scripts/check/comments.sh \
 	scripts/check/cppcheck.cfg \
 	scripts/check/eslint.config.mjs \

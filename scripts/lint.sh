@@ -4,7 +4,7 @@
 # It skips missing tools, and names them at the end.
 #
 #   scripts/lint.sh [PART...]     format ruff mypy eslint tsc tidy cppcheck analyzer shell man
-#                                 comments wording advice paths (all)
+#                                 comments wording banned advice paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 #   scripts/lint.sh changed [COMMIT]
 #                                 the same for the files that differ from COMMIT, and the subjects
@@ -181,6 +181,10 @@ lint_wording() {
     scripts/check/wording.sh
 }
 
+lint_banned() {
+    scripts/check/banned.sh
+}
+
 lint_comments() {
     local texts
     mapfile -t texts < <(named '^(README|src/|tests/|scripts/|man/)' | grep -vE '\.(txt|pyc|cfg)$')
@@ -204,7 +208,7 @@ lint_subjects() {
     return "$status"
 }
 
-fast=(wording comments advice man eslint ruff mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
+fast=(wording banned comments advice man eslint ruff mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
 case ${1:-} in
 '') set -- "${fast[@]}" paths ;;
 fast | recent) set -- "${fast[@]}" ;;

@@ -11,7 +11,7 @@ tests_in_tree() {
     find tests -name 'test_*.c' -o -name 'fuzz_*.c' | sed 's/\.c$//'
     find tests -name '*.sh' -not -name lib.sh -not -name machines.sh -not -name servers.sh -not -name pigsty.sh \
         -not -name node.sh -not -name timed.sh -not -name unpack.sh
-    find scripts/check -name '*.sh' -not -name comments.sh -not -name wording.sh
+    find scripts/check -name '*.sh' -not -name banned.sh -not -name comments.sh -not -name wording.sh
 }
 
 bad=0
