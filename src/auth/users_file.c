@@ -4,7 +4,6 @@
  * token itself there by mistake. */
 #include "auth/users_file.h"
 
-#include <errno.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +16,7 @@
 #include "base/log_field.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "wire/auth/permission.h"
 #include "wire/old/old_lease.h"
 #include "wire/record.h"
@@ -212,56 +212,43 @@ static enum err parse_words(char *line, enum tokens tokens, struct bytes *all, s
     return 0;
 }
 
-/* Whether the line has no zero byte, and CR only at its end. Either could hide the rest of it. */
-static bool is_one_line(const char *line, size_t size)
+/* Whether the line has CR only at its end. An editor could show the rest as a line of its own. */
+static bool is_one_line(const char *line)
 {
-    const size_t text_size = strcspn(line, LINE_ENDS);
+    const char *end = line + strcspn(line, LINE_ENDS);
 
-    return text_size + strspn(line + text_size, LINE_ENDS) == size;
+    return end[strspn(end, LINE_ENDS)] == '\0';
 }
 
 /* After a valid line *why has the doubt about it, if there is one. */
-static enum err parse_line(char *line, size_t size, enum tokens tokens, struct bytes *all, struct why *why)
+static enum err parse_line(char *line, enum tokens tokens, struct bytes *all, struct why *why)
 {
-    if (!is_one_line(line, size))
-        return why_set(why, ERR_INVALID,
-                       "found a NUL byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF");
-    if (view_starts_with(view_of(line, size), view_of_text(TEXT_BYTE_ORDER_MARK)))
-        line += strlen(TEXT_BYTE_ORDER_MARK);
-    return parse_words(line, tokens, all, why);
+    const size_t mark_size = strlen(line) - unicode_without_mark(view_of_text(line)).size;
+
+    if (!is_one_line(line))
+        return why_set(why, ERR_INVALID, "found a lone CR: end the lines with LF or CR LF");
+    return parse_words(line + mark_size, tokens, all, why);
 }
 
 /* ---- the file ---- */
 
-static enum err parse_lines(FILE *file, const char *path, enum tokens tokens, struct bytes *all, struct why *doubt,
+static enum err parse_lines(char *rest, const char *path, enum tokens tokens, struct bytes *all, struct why *doubt,
                             struct why *why)
 {
-    char *line = NULL;
-    size_t capacity = 0;
-    enum err err = 0;
-
-    for (unsigned number = 1; err == 0; number++) {
-        const ssize_t size = getline(&line, &capacity, file);
+    for (unsigned number = 1; rest != NULL; number++) {
         struct why fault = {};
 
-        if (size <= 0)
-            break;
-        if (parse_line(line, (size_t)size, tokens, all, &fault) != 0)
-            err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
-        else if (fault.text[0] != '\0' && doubt->text[0] == '\0')
+        if (parse_line(strsep(&rest, "\n"), tokens, all, &fault) != 0)
+            return why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
+        if (fault.text[0] != '\0' && doubt->text[0] == '\0')
             why_printf(doubt, "%s:%u: %s", path, number, fault.text);
     }
-    free(line);
-    if (err != 0)
-        return err;
-    if (!feof(file))
-        return why_set(why, ERR_INVALID, "%s cannot be read to its end", path);
     if (all->size == 0)
         return why_set(why, ERR_INVALID, "%s contains no users", path);
     return 0;
 }
 
-/* A pipe or a device could block the reader for ever. A missing file is left to fopen. */
+/* A pipe or a device could block the reader for ever. A missing file is left to the reader. */
 static bool is_unfit(const char *path)
 {
     struct stat st;
@@ -336,16 +323,16 @@ enum err users_file_read(const char *path, enum tokens tokens, struct permission
 {
     struct bytes all = {.limit = USERS_PERMISSIONS_MAX * sizeof(struct permission)};
     struct permissions read = {};
-    FILE *file = NULL;
+    text_file_auto_t file = {};
+    struct why cause;
     enum err err = 0;
 
     if (is_unfit(path))
         return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %u MiB", path, USERS_FILE_MAX_MIB);
-    file = fopen(path, "re");
-    if (file == NULL)
-        return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
-    err = parse_lines(file, path, tokens, &all, &read.warning, why);
-    fclose(file);
+    err = text_file_load(&file, path, USERS_FILE_MAX_BYTES, TEXT_FILE_STRICT, &cause);
+    if (err != 0)
+        return why_set(why, err == ERR_MALFORMED ? ERR_INVALID : err, "-users %s cannot be read: %s", path, cause.text);
+    err = parse_lines((char *)file.buffer.data, path, tokens, &all, &read.warning, why);
     read.items = (struct permission *)all.data;
     read.count = count_of(&all);
     if (err != 0) {

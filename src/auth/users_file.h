@@ -39,7 +39,7 @@ static inline struct view permission_prefix(const struct permission *g)
 }
 
 /* Reads the users file. On success, *out has at least one permission, and the caller clears it with
- * users_file_clear. Returns ERR_INVALID for an invalid file, or the error of fopen. */
+ * users_file_clear. Returns ERR_INVALID for an invalid file, or the error of reading it. */
 enum err users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why);
 void users_file_clear(struct permissions *p);
 /* Adds an account to `out` for each user that has permissions in `p`. */

@@ -68,6 +68,8 @@ libbase_a_SOURCES = \
 	src/base/stopwatch.h \
 	src/base/text.c \
 	src/base/text.h \
+	src/base/text_file.c \
+	src/base/text_file.h \
 	src/base/thread.c \
 	src/base/thread.h \
 	src/base/timestamp.c \

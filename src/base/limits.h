@@ -134,8 +134,11 @@ constexpr unsigned CHUNKS_EXTRA_MAX = 16384;
 /* Maximum number of signatures that are verified in one search for a valid certificate chain.
  * Further chains are not tried. */
 constexpr unsigned CHAIN_SIGNATURES_MAX = 32;
-/* Largest PEM file, in bytes, in which pem_find_corruption searches for the corrupt line. */
-constexpr int PEM_SEARCHED_BYTES_MAX = 16 << 20;
+/* Maximum size of a PEM file, in bytes. A revocation list can have millions of entries. */
+constexpr size_t PEM_FILE_MAX_BYTES = 256 << 20;
+/* A text file is read in pieces of this many bytes. A file with a key or a secret fits into one,
+ * so realloc leaves no copy of it behind. */
+constexpr size_t TEXT_FILE_PIECE_BYTES = 64 << 10;
 
 /* ---- buffers, tables and budgets ---- */
 

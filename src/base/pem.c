@@ -2,8 +2,6 @@
 
 #include <openssl/pem.h>
 #include <openssl/x509.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -26,13 +24,12 @@ static bool is_certificate(const unsigned char *der, long size)
 
 static bool is_whole(struct view block)
 {
-    BIO *in = BIO_new_mem_buf(block.data, (int)block.size);
+    BIO *in = pem_new_reader(block);
     char *name = NULL, *header = NULL;
     unsigned char *der = NULL;
     long size = 0;
     bool decodes;
 
-    CHECK_ALLOC(in != NULL);
     decodes = PEM_read_bio(in, &name, &header, &der, &size) == 1;
     if (decodes && strcmp(name, PEM_STRING_X509) == 0)
         decodes = is_certificate(der, size);
@@ -69,9 +66,8 @@ static const char *corruption_at(struct view text)
     return NULL;
 }
 
-static bool search(struct view text, struct why *why)
+bool pem_find_corruption(struct view text, struct why *why)
 {
-    (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
     for (unsigned line = 1; text.size > 0; line++) {
         const char *corruption = corruption_at(text);
 
@@ -84,22 +80,22 @@ static bool search(struct view text, struct why *why)
     return false;
 }
 
-bool pem_find_corruption(const char *path, struct why *why)
+enum err pem_load(struct text_file *f, const char *path, struct why *why)
+{
+    return text_file_load(f, path, PEM_FILE_MAX_BYTES, TEXT_FILE_OR_BYTES, why);
+}
+
+bool pem_load_regular(struct text_file *f, const char *path)
 {
     struct stat st;
-    FILE *file = NULL;
-    uint8_t *text = NULL;
-    bool is_corrupt;
 
-    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > PEM_SEARCHED_BYTES_MAX)
-        return false;
-    file = fopen(path, "re");
-    if (file == NULL)
-        return false;
-    text = xcalloc(1, (size_t)st.st_size + 1);
-    is_corrupt = search(view_of(text, fread(text, 1, (size_t)st.st_size, file)), why);
-    explicit_bzero(text, (size_t)st.st_size); /* it may have a key */
-    free(text);
-    fclose(file);
-    return is_corrupt;
+    return stat(path, &st) == 0 && S_ISREG(st.st_mode) && pem_load(f, path, NULL) == 0;
+}
+
+BIO *pem_new_reader(struct view text)
+{
+    BIO *in = BIO_new_mem_buf(text.size > 0 ? (const void *)text.data : "", (int)text.size);
+
+    CHECK_ALLOC(in != NULL);
+    return in;
 }

@@ -8,8 +8,6 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-#define TEXT_BYTE_ORDER_MARK "\xef\xbb\xbf" /* in UTF-8; Windows editors begin files with it */
-
 /* Returns the part of *rest before the first `c`, or all of *rest if it has no `c`. Advances *rest
  * past that `c`. */
 struct view text_cut(struct view *rest, char c);

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/search_tree.h"
-#include "base/unicode.h"
 
 struct walk {
     unsigned depth;
@@ -44,10 +43,8 @@ static bool is_long_directive(struct view rest)
 
 size_t yaml_syntax_find_excess_directive(struct view text)
 {
-    bytes_auto_t converted = {.limit = BYTES_NO_LIMIT};
     unsigned count = 0;
 
-    text = unicode_as_utf8(text, &converted); /* libyaml also reads UTF-16 */
     for (size_t at = 0; at < text.size; at++) {
         const struct view rest = view_of(text.data + at, text.size - at);
 

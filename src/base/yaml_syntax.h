@@ -1,5 +1,5 @@
-/* yaml_syntax.h -- finds the first syntax error in YAML, with libyaml. A program that uses this
- * module must link that library. */
+/* yaml_syntax.h -- finds the first syntax error in YAML, with libyaml. The text must be UTF-8. A
+ * program that uses this module must link that library. */
 #ifndef BASE_YAML_SYNTAX_H
 #define BASE_YAML_SYNTAX_H
 

@@ -150,6 +150,8 @@ constexpr unsigned OFFLINE_READERS = 8;
 
 /* Maximum bytes that raftd convert writes to its output file at a time. */
 constexpr size_t CONVERT_PIECE_BYTES = 1 << 20;
+/* Maximum size of the file of -root-password. */
+constexpr size_t CONVERT_PASSWORD_FILE_MAX_BYTES = 4096;
 /* Minimum size of a file for which progress is shown while it is imported or exported. */
 constexpr size_t PROGRESS_QUIET_BYTES = 8 << 20;
 /* If stderr is not a terminal, a line is printed each time progress advances by this many percent.

@@ -145,7 +145,6 @@ raftctl_SOURCES = \
 	src/ctl/import/json.c \
 	src/ctl/import/lines.c \
 	src/ctl/import/names.c \
-	src/ctl/import/other_format.c \
 	src/ctl/import/properties.c \
 	src/ctl/import/source.c \
 	src/ctl/import/source.h \

@@ -35,9 +35,6 @@ constexpr uint64_t CLIENT_ROUND_PAUSE_US = 100000;
 constexpr uint64_t CLIENT_POLL_PAUSE_US = 100000;
 /* Pause of members can-stop between two checks, each of which sends several requests per voter. */
 constexpr uint64_t CAN_STOP_PAUSE_US = 250000;
-/* Maximum size of a -cert file that raftctl reads into memory. For a larger file, it passes the
- * path to libcurl. */
-constexpr int CLIENT_CERT_FILE_MAX_BYTES = 1 << 20;
 /* After a token is rejected, raftctl rereads the token file. If the file is being replaced just
  * then, raftctl waits at most this long for the new token. */
 constexpr uint64_t CLIENT_TOKEN_FILE_WAIT_MS = 10000;
@@ -117,6 +114,8 @@ constexpr size_t INPUT_MAX_BYTES = OPTIONS_VALUE_SIZE_MAX + (1u << 20);
 constexpr uint64_t INPUT_TIME_MAX_S = RECORD_TTL_MAX_MS / 1000;
 /* Size of a password, with its NUL. bcrypt uses only 72 bytes, but etcd 3.4 accepted more. */
 constexpr size_t PASSWORD_SIZE = 1024;
+/* Maximum size of the file of -token-file, in which other text may follow the token. */
+constexpr size_t TOKEN_FILE_MAX_BYTES = 1 << 20;
 /* Maximum number of characters in a user's name. */
 constexpr unsigned USER_NAME_MAX = USER_NAME_SIZE - 1;
 /* Minimum number of letters in a mistyped word for which raftctl suggests a correction. Shorter

@@ -1,15 +1,14 @@
 #include "net/certificate_rules.h"
 
-#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
+#include "base/pem.h"
 #include "base/text.h"
 #include "net/certificate.h"
 
@@ -51,29 +50,31 @@ static int slot_of_rules(void)
 /* ---- the revocation list ---- */
 
 /* Reads one list in DER, or any number in PEM. False: there is none, or one is corrupt. */
-static bool read_lists(FILE *file, STACK_OF(X509_CRL) * lists)
+static bool read_lists(BIO *in, STACK_OF(X509_CRL) * lists)
 {
     X509_CRL *list = NULL;
 
     ERR_clear_error();
-    while ((list = PEM_read_X509_CRL(file, NULL, NULL, NULL)) != NULL)
+    while ((list = PEM_read_bio_X509_CRL(in, NULL, NULL, NULL)) != NULL)
         CHECK_ALLOC(sk_X509_CRL_push(lists, list) > 0);
     if (sk_X509_CRL_num(lists) > 0)
         return ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-    if (fseek(file, 0, SEEK_SET) != 0)
+    if (BIO_reset(in) != 1)
         return false;
-    list = d2i_X509_CRL_fp(file, NULL);
+    list = d2i_X509_CRL_bio(in, NULL);
     return list != NULL && sk_X509_CRL_push(lists, list) > 0;
 }
 
 static enum err load_lists(const char *path, STACK_OF(X509_CRL) * lists, struct why *why)
 {
-    FILE *file = fopen(path, "re");
+    text_file_auto_t file = {};
+    struct why cause;
 
-    if (file == NULL)
-        return why_set(why, ERR_INVALID, "cannot read the revocation list \"%s\": %s", path, strerror(errno));
-    const bool is_read = read_lists(file, lists);
-    fclose(file);
+    if (pem_load(&file, path, &cause) != 0)
+        return why_set(why, ERR_INVALID, "cannot read the revocation list \"%s\": %s", path, cause.text);
+    BIO *in = pem_new_reader(file.text);
+    const bool is_read = read_lists(in, lists);
+    BIO_free(in);
     ERR_clear_error();
     if (!is_read)
         return why_set(why, ERR_INVALID,

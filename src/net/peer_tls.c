@@ -156,6 +156,28 @@ enum err peer_tls_check_own(struct tls_context *c, const struct options *o, stru
     return 0;
 }
 
+static enum err load_files_for_etcd(SSL_CTX *ssl, const struct peer_tls_options *o, struct why *why)
+{
+    const struct tls_files files = {
+        .certificate = o->cert_for_etcd, .key = o->key_for_etcd, .allows_exposed_key = true};
+
+    return tls_load_pair(ssl, &files, "key (--peer-client-key-file)", why);
+}
+
+static bool use_files_for_etcd(SSL *connection, const struct peer_tls_options *o)
+{
+    SSL_CTX *loaded = tls_new_ssl_context(TLS1_3_VERSION);
+    STACK_OF(X509) *chain = NULL;
+    bool is_used = false;
+
+    SSL_certs_clear(connection);
+    if (load_files_for_etcd(loaded, o, NULL) == 0 && SSL_CTX_get0_chain_certs(loaded, &chain) == 1)
+        is_used = SSL_use_cert_and_key(connection, SSL_CTX_get0_certificate(loaded), SSL_CTX_get0_privatekey(loaded),
+                                       chain, 1) == 1;
+    SSL_CTX_free(loaded);
+    return is_used;
+}
+
 /* etcd needs a certificate that is valid for clients, and raftd one that is valid for servers. Only
  * etcd names its CAs when it requests the certificate, which tells the two apart. */
 static int choose_certificate(SSL *connection, void *)
@@ -164,18 +186,14 @@ static int choose_certificate(SSL *connection, void *)
 
     if (SSL_is_server(connection) || sk_X509_NAME_num(SSL_get0_peer_CA_list(connection)) <= 0)
         return 1;
-    SSL_certs_clear(connection);
-    return SSL_use_certificate_chain_file(connection, o->cert_for_etcd) == 1 &&
-           SSL_use_PrivateKey_file(connection, o->key_for_etcd, SSL_FILETYPE_PEM) == 1;
+    return use_files_for_etcd(connection, o);
 }
 
 /* Checks the files, which choose_certificate reads again for each connection to etcd. */
 static enum err offer_certificate_to_etcd(SSL_CTX *ssl, const struct peer_tls_options *o, struct why *why)
 {
-    const struct tls_files files = {
-        .certificate = o->cert_for_etcd, .key = o->key_for_etcd, .allows_exposed_key = true};
     SSL_CTX *trial = tls_new_ssl_context(TLS1_3_VERSION);
-    const enum err err = tls_load_pair(trial, &files, "key (--peer-client-key-file)", why);
+    const enum err err = load_files_for_etcd(trial, o, why);
 
     SSL_CTX_free(trial);
     CHECK_ALLOC(SSL_CTX_set_app_data(ssl, (void *)(uintptr_t)o) == 1);

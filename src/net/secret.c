@@ -8,6 +8,7 @@
 #include <openssl/params.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@
 #include "base/err.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "base/text_file.h"
 
 /* HMAC-SHA256 of `first` and the parts after it. */
 static void hmac(struct view key, struct view first, const struct iovec *parts, int count, uint8_t out[SECRET_KEY_SIZE])
@@ -40,19 +42,11 @@ static void hmac(struct view key, struct view first, const struct iovec *parts, 
 
 /* ---- the file ---- */
 
-/* UTF-16 has a byte-order mark, or a zero byte in its first character. */
-static bool is_utf16(const char *text, size_t size)
-{
-    if (size < 2)
-        return false;
-    return memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 || strlen(text) < 2;
-}
-
-/* Reads the open file as a text. */
-static enum err read_text(int fd, const char *path, char text[SECRET_FILE_MAX_BYTES], struct why *why)
+/* A secret may consist of any bytes, and the text ends at the first NUL. */
+static enum err read_text(int fd, const char *path, struct text_file *out, struct why *why)
 {
     struct stat stat;
-    ssize_t size;
+    struct why cause;
 
     if (fd < 0 || fstat(fd, &stat) != 0)
         return why_set(why, err_from_errno(errno), "the secret %s cannot be read: %s", path,
@@ -62,13 +56,11 @@ static enum err read_text(int fd, const char *path, char text[SECRET_FILE_MAX_BY
     /* The group may read, since Kubernetes and systemd hand a secret over with mode 0440. */
     if ((stat.st_mode & (S_IWGRP | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the secret %s: chmod 600 %s", path, path);
-    size = read(fd, text, SECRET_FILE_MAX_BYTES);
-    if (size < 0 || size == SECRET_FILE_MAX_BYTES)
-        return why_set(why, size < 0 ? ERR_IO : ERR_INVALID,
-                       "the secret %s cannot be read, or is not a short text file", path);
-    text[size] = '\0';
-    if (is_utf16(text, (size_t)size))
-        return why_set(why, ERR_INVALID, "the secret %s is UTF-16: save it as UTF-8, or see iconv -f UTF-16", path);
+    if (text_file_read(out, fd, SECRET_FILE_MAX_BYTES - 1, TEXT_FILE_OR_BYTES, &cause) != 0)
+        return why_set(why, ERR_INVALID, "the secret %s cannot be read: %s", path, cause.text);
+    /* UTF-16 without a mark would otherwise be reported as a short secret. */
+    if (memchr(out->text.data, '\0', MIN(out->text.size, 2)) != NULL)
+        return why_set(why, ERR_INVALID, "the secret %s cannot be read: " UNICODE_NOT_TEXT, path);
     return 0;
 }
 
@@ -105,10 +97,8 @@ static enum err take_line(const char *path, char *line, struct secret *out, stru
     return 0;
 }
 
-static enum err take_lines(const char *path, char *text, struct secret *out, struct why *why)
+static enum err take_lines(const char *path, char *rest, struct secret *out, struct why *why)
 {
-    const bool is_marked = view_starts_with(view_of_text(text), view_of_text(TEXT_BYTE_ORDER_MARK));
-    char *rest = is_marked ? text + strlen(TEXT_BYTE_ORDER_MARK) : text;
     enum err err = 0;
 
     while (rest != NULL && err == 0)
@@ -120,16 +110,15 @@ static enum err take_lines(const char *path, char *text, struct secret *out, str
 
 enum err secret_load(const char *path, struct secret *out, struct why *why)
 {
-    char text[SECRET_FILE_MAX_BYTES] = "";
+    text_file_auto_t file = {};
     struct secret found = {};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    enum err err = read_text(fd, path, text, why);
+    enum err err = read_text(fd, path, &file, why);
 
     if (err == 0)
-        err = take_lines(path, text, &found, why);
+        err = take_lines(path, (char *)file.buffer.data, &found, why);
     if (err == 0)
         *out = found;
-    OPENSSL_cleanse(text, sizeof text);
     if (fd >= 0)
         (void)close(fd);
     return err;

@@ -26,9 +26,8 @@ struct secret {
     unsigned count; /* the number of keys; 0 if there is no secret */
     uint8_t keys[SECRET_KEYS_MAX][SECRET_KEY_SIZE];
 };
-/* Reads a file with one secret per line. Lines end with LF, CR or both. It ignores a byte-order
- * mark, empty lines, comments ("#", optionally after blanks), and the BEGIN and END lines of a PEM
- * file.
+/* Reads a file with one secret per line (text_file.h). Lines end with LF, CR or both. It ignores
+ * empty lines, comments ("#", optionally after blanks), and the BEGIN and END lines of a PEM file.
  *
  * Returns ERR_PERMISSION if the file's group can write it, or if other users have any access to it.
  * The other errors are ERR_NOT_FOUND, ERR_INVALID and ERR_IO. *why gives the remedy. */

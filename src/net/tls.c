@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <poll.h>
@@ -26,23 +27,82 @@
 
 /* ---- certificates and keys: a struct tls_context is OpenSSL's SSL_CTX ---- */
 
+static char no_password[] = ""; /* OpenSSL would ask at the terminal */
+
+/* These functions take the contents of a PEM file. After false, OpenSSL's queue has the error. */
+typedef bool pem_user(SSL_CTX *ssl, BIO *in);
+
+static bool use_chain(SSL_CTX *ssl, BIO *in)
+{
+    X509 *x = PEM_read_bio_X509_AUX(in, NULL, NULL, no_password);
+    bool is_used = x != NULL && SSL_CTX_use_certificate(ssl, x) == 1;
+
+    X509_free(x);
+    while (is_used && (x = PEM_read_bio_X509(in, NULL, NULL, no_password)) != NULL) {
+        is_used = SSL_CTX_add1_chain_cert(ssl, x) == 1;
+        X509_free(x);
+    }
+    return is_used && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+}
+
+static bool use_key(SSL_CTX *ssl, BIO *in)
+{
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, no_password);
+    const bool is_used = key != NULL && SSL_CTX_use_PrivateKey(ssl, key) == 1;
+
+    EVP_PKEY_free(key);
+    return is_used && SSL_CTX_check_private_key(ssl) == 1;
+}
+
+static bool use_cas(SSL_CTX *ssl, BIO *in)
+{
+    STACK_OF(X509_INFO) *all = PEM_X509_INFO_read_bio(in, NULL, NULL, no_password);
+    X509_STORE *store = SSL_CTX_get_cert_store(ssl);
+
+    if (all == NULL)
+        return false;
+    for (int i = 0; i < sk_X509_INFO_num(all); i++) {
+        const X509_INFO *item = sk_X509_INFO_value(all, i);
+
+        CHECK_ALLOC(item->x509 == NULL || X509_STORE_add_cert(store, item->x509) == 1);
+        CHECK_ALLOC(item->crl == NULL || X509_STORE_add_crl(store, item->crl) == 1);
+    }
+    sk_X509_INFO_pop_free(all, X509_INFO_free);
+    return sk_X509_OBJECT_num(X509_STORE_get0_objects(store)) > 0;
+}
+
 /* The first error in OpenSSL's queue is the cause. Those of its decoders say little. */
-static enum err load_failed(const char *what, const char *path, struct why *why)
+static enum err explain_rejection(struct view text, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
-    const char *reason = ERR_reason_error_string(error);
-    struct why corruption;
 
-    if (ERR_SYSTEM_ERROR(error))
-        reason = err_text(err_from_errno(ERR_GET_REASON(error)));
-    else if (pem_find_corruption(path, &corruption))
-        reason = corruption.text;
-    else if (ERR_GET_LIB(error) == ERR_LIB_X509 && ERR_GET_REASON(error) == X509_R_NO_CERTIFICATE_OR_CRL_FOUND)
-        reason = "it contains no PEM certificate: convert other formats with openssl x509";
-    else if (ERR_GET_LIB(error) != ERR_LIB_X509 && ERR_GET_LIB(error) != ERR_LIB_SSL)
-        reason = "it is missing from the file, encrypted, or not in PEM format: convert other formats with openssl "
-                 "x509 or pkey";
-    return why_set(why, ERR_INVALID, "the %s \"%s\" cannot be used: %s", what, path, reason);
+    if (pem_find_corruption(text, why))
+        return ERR_INVALID;
+    if (error == 0)
+        return why_set(why, ERR_INVALID, "it contains no PEM certificate: convert other formats with openssl x509");
+    if (ERR_GET_LIB(error) == ERR_LIB_X509 || ERR_GET_LIB(error) == ERR_LIB_SSL)
+        return why_set(why, ERR_INVALID, "%s", ERR_reason_error_string(error));
+    return why_set(why, ERR_INVALID,
+                   "it is missing from the file, encrypted, or not in PEM format: convert other formats with openssl "
+                   "x509 or pkey");
+}
+
+static enum err load_pem(SSL_CTX *ssl, pem_user *use, const char *label, const char *path, struct why *why)
+{
+    text_file_auto_t file = {};
+    struct why cause;
+    enum err err = pem_load(&file, path, &cause);
+
+    if (err == 0) {
+        BIO *in = pem_new_reader(file.text);
+
+        ERR_clear_error();
+        if (!use(ssl, in))
+            err = explain_rejection(file.text, &cause);
+        ERR_clear_error();
+        BIO_free(in);
+    }
+    return err == 0 ? 0 : why_set(why, ERR_INVALID, "the %s \"%s\" cannot be used: %s", label, path, cause.text);
 }
 
 bool tls_key_is_exposed(const char *path)
@@ -61,14 +121,12 @@ const char *tls_system_ca_file(void)
 
 enum err tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why)
 {
-    static char no_password[] = ""; /* OpenSSL would ask at the terminal */
     const char *key = f->key != NULL ? f->key : f->certificate;
 
-    SSL_CTX_set_default_passwd_cb_userdata(ssl, no_password);
-    if (SSL_CTX_use_certificate_chain_file(ssl, f->certificate) != 1)
-        return load_failed("certificate", f->certificate, why);
-    if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(ssl) != 1)
-        return load_failed(key_label, key, why);
+    if (load_pem(ssl, use_chain, "certificate", f->certificate, why) != 0)
+        return ERR_INVALID;
+    if (load_pem(ssl, use_key, key_label, key, why) != 0)
+        return ERR_INVALID;
     if (!f->allows_exposed_key && tls_key_is_exposed(key))
         return why_set(why, ERR_PERMISSION, "other users can read or change the key %s: chmod 600 %s", key, key);
     return 0;
@@ -151,8 +209,8 @@ enum err tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option
 {
     const STACK_OF(X509_OBJECT) *all = NULL;
 
-    if (SSL_CTX_load_verify_file(ssl, path) != 1)
-        return load_failed(option.label, path, why);
+    if (load_pem(ssl, use_cas, option.label, path, why) != 0)
+        return ERR_INVALID;
     all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ssl));
     for (int i = 0; i < sk_X509_OBJECT_num(all); i++)
         if (X509_OBJECT_get_type(sk_X509_OBJECT_value(all, i)) == X509_LU_CRL)
@@ -186,10 +244,9 @@ static enum err load_cas(SSL_CTX *ssl, const struct tls_files *f, struct why *wh
     if (f->client_ca != NULL)
         return ask_for_certificates(ssl, f->client_ca, why);
     SSL_CTX_set_cert_verify_callback(ssl, chain_verify, NULL);
-    if (f->ca == NULL)
-        SSL_CTX_set_default_verify_paths(ssl);
-    else if (SSL_CTX_load_verify_file(ssl, f->ca) != 1)
-        return load_failed("CA file", f->ca, why);
+    if (f->ca != NULL)
+        return load_pem(ssl, use_cas, "CA file", f->ca, why);
+    SSL_CTX_set_default_verify_paths(ssl);
     return 0;
 }
 

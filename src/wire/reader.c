@@ -40,8 +40,50 @@ struct reader *reader_of_view(struct view all)
     return r;
 }
 
+/* The text before an invalid character is delivered first, so that the error has its line. */
+static size_t from_utf16(struct reader *r, void *out, size_t size)
+{
+    struct reader *in = r->encoded;
+    const bool has_character = reader_has(in, 2 * sizeof(uint16_t)); /* even if it is a pair */
+    const size_t piece_size = MIN(in->rest.size, size / 2);          /* so that the text fits */
+    struct view rest = view_of(in->rest.data, piece_size);
+    bytes_auto_t text = {.limit = BYTES_NO_LIMIT};
+    struct why why = {UNICODE_NOT_TEXT};
+
+    if (!has_character && in->err != 0) {
+        r->err = in->err;
+        r->why = in->why;
+        return 0;
+    }
+    (void)unicode_convert(r->encoding, &rest, &text, &why);
+    (void)reader_take(in, piece_size - rest.size);
+    if (text.size > 0)
+        memcpy(out, text.data, text.size);
+    else if (rest.size > 0)
+        (void)reader_fail(r, ERR_MALFORMED, why.text);
+    return text.size;
+}
+
+struct reader *reader_of_file(struct reader *bytes)
+{
+    (void)reader_has(bytes, sizeof(uint16_t));
+    struct view rest = bytes->rest;
+    const enum unicode_mark mark = unicode_take_mark(&rest);
+
+    if (!unicode_is_utf16(mark))
+        return bytes;
+    struct reader *r = reader_new(from_utf16, NULL, 0);
+
+    (void)reader_take(bytes, bytes->rest.size - rest.size);
+    r->encoded = bytes;
+    r->encoding = mark;
+    return r;
+}
+
 void reader_free(struct reader *r)
 {
+    if (r->encoded != NULL)
+        reader_free(r->encoded);
     bytes_clear(&r->buffer);
     bytes_clear(&r->key);
     bytes_clear(&r->last_key);
@@ -69,9 +111,12 @@ bool reader_begin_backup(struct reader *r)
         return reader_fail(r, ERR_CORRUPT, "it is empty");
     if (reader_has_bbolt(r))
         return reader_fail(r, ERR_FORMAT, JSON_LINE_ETCD);
-    /* All else is read as lines, whose errors name other formats. */
+    /* All else is read as lines, whose errors name the expected formats. */
     if (!view_starts_with(magic, view_of(r->rest.data, MIN(r->rest.size, magic.size))))
         return jsonl_read_header(r);
+    if (r->encoded != NULL)
+        return reader_fail(r, ERR_CORRUPT,
+                           "it is a dump corrupted by PowerShell's > redirection: fetch it again with curl -o FILE");
     /* SHA-256 takes longer than all other checks, and most sizes rule a seal out. */
     if (r->size == 0 || r->size % DUMP_SEAL_BLOCK == DUMP_SEAL_SIZE) {
         r->seal = EVP_MD_CTX_new();

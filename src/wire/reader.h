@@ -7,6 +7,7 @@
 #define WIRE_READER_H
 
 #include "base/err.h"
+#include "base/unicode.h"
 #include "wire/auth/auth.h"
 #include "wire/dump.h"
 
@@ -25,6 +26,8 @@ struct reader {
     uint64_t received, offset; /* bytes received from the source, and bytes consumed */
     struct view rest;          /* bytes received but not yet consumed */
     struct bytes buffer;
+    struct reader *encoded;     /* the reader of the UTF-16 that this one converts, or NULL */
+    enum unicode_mark encoding; /* of that file */
 
     enum err err;   /* the first error, from the source or from decoding; 0: none */
     struct why why; /* the error's position and cause, without a full stop */
@@ -64,6 +67,9 @@ struct reader {
 struct reader *reader_new(reader_source *source, void *context, uint64_t size);
 /* Returns a reader for bytes in memory, without copying them. */
 struct reader *reader_of_view(struct view all);
+/* Takes over a new reader of a user's file. The result reads the same bytes, unless the file is
+ * UTF-16 with a byte-order mark. It then reads the text in UTF-8, whose size is unknown. */
+struct reader *reader_of_file(struct reader *bytes);
 void reader_free(struct reader *r);
 
 /* The magic number that identifies a bbolt file. */

@@ -203,7 +203,7 @@ START_TEST(malformed_backups_are_refused_with_their_line)
     ck_assert(o.end);
     expect_fault("{\"key\":\"a\",\"value\":\"\"}\n", "line 1: it does not begin with");
     expect_fault("{\"raftd_backup\":3}\n", "line 1: this version of raftd does not support its format");
-    expect_fault("nothing of the kind\n", "line 1: it is not a JSON object");
+    expect_fault("nothing of the kind\n", "line 1: it is not a backup");
     expect_fault(HEAD "[[[[[[1]]]]]]\n", "line 2: it is a JSON array");
     expect_fault(HEAD "\n", "line 3: it ends before the last line");
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"1\"",

@@ -171,7 +171,7 @@ START_TEST(empty_lines_count_where_a_request_fails)
 }
 END_TEST
 
-/* Other formats are refused by name, with a command that converts them, and nothing is written. */
+/* Other formats are refused with their name or the expected one, and nothing is written. */
 START_TEST(other_formats_are_refused_by_name)
 {
 #define FORM(text, fault)                                                                                              \
@@ -188,26 +188,17 @@ START_TEST(other_formats_are_refused_by_name)
         FORM("{\n  \"key\": \"a\",\n  \"value\": \"1\"\n}\n", "the object does not end in its line: jq -c . FILE"),
         FORM(A B, "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE; if the "
                   "file lacks them, jq -c . FILE adds them"),
-        FORM("key,value\r\na,1\r\n", "it looks like CSV"),
-        FORM("key;value\na,1\n", "delimiter=\";\""),
-        FORM("key;value\na;gr\xfc\xdf dich\n", "in WINDOWS-1252, not UTF-8"),
-        FORM("key;value\na;gr\xfcn\n", "encoding=\"cp1252\""),
+        FORM("key,value\r\na,1\r\n", "it is not a JSON object"),
         FORM(A ",\n" B "\n", "there is a comma after the object, as in an array: sed"),
         FORM("{\"Key\":\"a\",\"value\":\"1\"}\n", "there is no \"key\""),
         FORM("{\"a\":\"1\"}\n", "a pair is {\"key\":\"K\",\"value\":\"V\"}"),
-        FORM("\x1f\x8b\x08\0\0\0\0\0\n", "it is compressed with gzip: unpack it with gunzip FILE"),
-        FORM("\3757zXZ\0\0\4\n", "unxz FILE"),
-        FORM("BZh91AY&SY,\n", "bunzip2 FILE"),
-        FORM("SQLite format 3\0\x10\0\n", "it is an SQLite database"),
+        FORM("\x1f\x8b\x08\0\0\0\0\0\n", "it is not a JSON object"),
         FORM("\0\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\xed\xda\x0c\xed", "it is an etcd snapshot"),
         FORM("\0\0\0\0\0\0\0\0\0\0\x08\0\0\0\0\0\xde\xc0\xef\xbe", "it is an LMDB file"),
         FORM("RFDDUMP1\4\0\0\0", "it is a backup"),
-        FORM("<!DOCTYPE html>\n", "it is HTML"),
-        FORM("\1\0\2", "binary data in an unknown format"),
-        FORM("\xff\xfe{\0\"\0k\0\n\0", "iconv -f UTF-16 -t UTF-8 FILE"),
-        FORM("{\0\"\0k\0\n\0", "iconv -f UTF-16LE -t UTF-8 FILE"),
-        FORM("\0{\0\"\0k\0\n", "iconv -f UTF-16BE -t UTF-8 FILE"),
-        FORM("{\"key\":\"a\",\"value\":\"\xfc\"}\n", "iconv -f CODEPAGE -t UTF-8 FILE"),
+        FORM("\xff\xfe{\0\"\0k\0\n\0", "it is not a JSON object in UTF-8"),
+        FORM("{\0\"\0k\0\n\0", "it is not a JSON object in UTF-8"),
+        FORM("{\"key\":\"a\",\"value\":\"\xfc\"}\n", "it is not UTF-8 text"),
         FORM("{\"header\":{},\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\"}],\"count\":1}\n", "it holds base64"),
         FORM("{\"key\":\"YQ==\",\"create_revision\":2,\"value\":\"MQ==\"}\n", "it holds base64"),
         FORM("[\n\t{\n\t\t\"key\": \"a\",\n\t\t\"flags\": 0,\n", "it holds base64"),

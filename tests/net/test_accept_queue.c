@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <uchar.h>
 #include <unistd.h>
 
 #include "../suite.h"
+#include "base/text.h"
 #include "net/accept_queue.h"
 #include "net/secret.h"
 #include "two_ends.h"
@@ -713,20 +715,31 @@ START_TEST(a_secret_is_the_same_in_each_text_format)
 }
 END_TEST
 
-START_TEST(a_secret_in_utf16_is_refused_with_a_reason)
+START_TEST(a_secret_in_utf16_needs_its_mark)
 {
-    static const char little[] = "\xff\xfe"
-                                 "0\0001\0002\0003\000",
-                      big[] = "\xfe\xff\0000\0001\0002", bare[] = "0\0001\0002\0003\000";
-    const struct view forms[] = {view_of(little, sizeof little - 1), view_of(big, sizeof big - 1),
-                                 view_of(bare, sizeof bare - 1)};
-    struct secret found;
+    static const char16_t wide[] = u"\ufeff0123456789abcdef\r\n";
+    struct secret clean, found;
     struct why why;
 
-    for (size_t i = 0; i < countof(forms); i++) {
-        ck_assert_int_eq(load_bytes(forms[i], 0600, &found, &why), ERR_INVALID);
-        ck_assert_ptr_nonnull(strstr(why.text, "is UTF-16"));
-    }
+    ck_assert_int_eq(load("0123456789abcdef\n", 0600, &clean, &why), 0);
+    ck_assert_int_eq(load_bytes(view_of(wide, sizeof wide - 2), 0600, &found, &why), 0);
+    ck_assert_mem_eq(found.keys[0], clean.keys[0], SECRET_KEY_SIZE);
+    ck_assert_int_eq(load_bytes(view_of(wide + 1, sizeof wide - 4), 0600, &found, &why), ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(why.text, "UTF-16 with a byte-order mark"));
+}
+END_TEST
+
+/* Members of all releases must derive the same key. */
+START_TEST(a_binary_secret_ends_at_its_first_nul)
+{
+    static const char binary[] = "\xe9\xff\x80ghijklmnopqrstuvwxyz\0rest";
+    struct secret found;
+    struct why why;
+    char key[2 * SECRET_KEY_SIZE + 1];
+
+    ck_assert_int_eq(load_bytes(view_of(binary, sizeof binary - 1), 0600, &found, &why), 0);
+    text_hex(key, found.keys[0], SECRET_KEY_SIZE);
+    ck_assert_str_eq(key, "2316f1e9ea3ee679fcc362a572ae8ad5c37486bc7f7ecad307a075e521786aa8");
 }
 END_TEST
 
@@ -737,5 +750,5 @@ TEST_MAIN("accept_queue", a_member_is_accepted_while_others_are_silent, silent_a
           a_member_without_the_secret_is_refused_with_a_reason, a_refusal_without_the_secret_is_not_believed,
           frames_are_encrypted, nobody_in_between_can_change_the_greeting, a_replayed_connection_is_rejected,
           a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection, the_mac_of_a_request_covers_all_of_it,
-          a_secret_file_must_be_private, a_secret_is_the_same_in_each_text_format,
-          a_secret_in_utf16_is_refused_with_a_reason)
+          a_secret_file_must_be_private, a_secret_is_the_same_in_each_text_format, a_secret_in_utf16_needs_its_mark,
+          a_binary_secret_ends_at_its_first_nul)

@@ -326,8 +326,8 @@ START_TEST(a_key_that_is_missing_or_has_a_password_is_named)
     ck_assert_int_eq(chmod(certificate, 0644), 0); /* as it may be, for it has no key */
     expect_invalid(certificate, NULL, NULL, ERR_INVALID, "the key (-tls-key) ");
     expect_invalid(certificate, key, NULL, ERR_INVALID, "encrypted");
-    expect_invalid(certificate, "/", NULL, ERR_INVALID, "it is missing from the file");
-    expect_invalid("/", NULL, NULL, ERR_INVALID, "it is missing from the file");
+    expect_invalid(certificate, "/", NULL, ERR_INVALID, "Is a directory");
+    expect_invalid("/", NULL, NULL, ERR_INVALID, "Is a directory");
 }
 END_TEST
 
@@ -336,12 +336,12 @@ START_TEST(unusable_files_are_refused_with_their_name)
     const char *good = certificate_make(NULL, "DNS:a", DAY_S);
     const char *other = certificate_make(NULL, "DNS:a", DAY_S);
 
-    expect_invalid("/none", NULL, NULL, ERR_INVALID, "the certificate \"/none\" cannot be used: not found");
+    expect_invalid("/none", NULL, NULL, ERR_INVALID, "the certificate \"/none\" cannot be used: No such file");
     expect_invalid("/dev/null", NULL, NULL, ERR_INVALID,
                    "the certificate \"/dev/null\" cannot be used: it is missing from the file");
-    expect_invalid(good, "/none", NULL, ERR_INVALID, "the key (-tls-key) \"/none\" cannot be used: not found");
+    expect_invalid(good, "/none", NULL, ERR_INVALID, "the key (-tls-key) \"/none\" cannot be used: No such file");
     expect_invalid(good, other, NULL, ERR_INVALID, "key values mismatch");
-    expect_invalid(good, NULL, "/none", ERR_INVALID, "the CA file \"/none\" cannot be used: not found");
+    expect_invalid(good, NULL, "/none", ERR_INVALID, "the CA file \"/none\" cannot be used: No such file");
     expect_invalid(good, NULL, "/dev/null", ERR_INVALID, "the CA file \"/dev/null\" cannot be used: ");
     ck_assert_int_eq(chmod(other, 0640), 0); /* as for Debian's group ssl-cert */
     tls_context_free(context(other, NULL));

@@ -1,5 +1,4 @@
 /* Reads etcd's --config-file: a YAML mapping of flag names, with two nested mappings for TLS. */
-#include <errno.h>
 #include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/yaml_syntax.h"
 #include "cmd/as_etcd/flags.h"
 #include "cmd/limits.h"
@@ -372,41 +372,21 @@ static enum err read_text(struct config *c, struct view text, struct why *why)
         yaml_document_delete(&c->document);
     } else {
         c->line = parser.problem_mark.line + 1;
-        err = why_set(why, ERR_INVALID, "invalid YAML: %s%s", parser.problem != NULL ? parser.problem : "too large",
-                      parser.error == YAML_READER_ERROR ? "; save the file as UTF-8" : "");
+        err = why_set(why, ERR_INVALID, "invalid YAML: %s", parser.problem != NULL ? parser.problem : "too large");
     }
     yaml_parser_delete(&parser);
     return err;
-}
-
-/* The file may be a pipe. `text` has room for one byte more than the limit. */
-static enum err load_file(const char *path, uint8_t *text, size_t *size, struct why *why)
-{
-    FILE *file = fopen(path, "re");
-
-    if (file == NULL)
-        return why_set(why, ERR_INVALID, "cannot read --config-file %s: %s", path, strerror(errno));
-    *size = fread(text, 1, ETCD_CONFIG_MAX_BYTES + 1, file);
-    const int error = ferror(file) ? errno : 0;
-    fclose(file);
-    if (error != 0)
-        return why_set(why, ERR_INVALID, "cannot read --config-file %s: %s", path, strerror(error));
-    if (*size > ETCD_CONFIG_MAX_BYTES)
-        return why_set(why, ERR_INVALID, "--config-file %s is larger than %u bytes: check the path", path,
-                       ETCD_CONFIG_MAX_BYTES);
-    return 0;
 }
 
 enum err flags_read_file(struct flags *f, const char *path, struct why *why)
 {
     struct config c = {.flags = f, .path = path, .line = 1};
     struct why cause = {};
-    uint8_t *text = xmalloc(ETCD_CONFIG_MAX_BYTES + 1);
-    size_t size = 0;
-    enum err err = load_file(path, text, &size, why);
+    text_file_auto_t file = {};
 
-    if (err == 0 && read_text(&c, view_of(text, size), &cause) != 0)
-        err = why_set(why, ERR_INVALID, "%s:%zu: %s", path, c.line, cause.text);
-    free(text);
-    return err;
+    if (text_file_load(&file, path, ETCD_CONFIG_MAX_BYTES, TEXT_FILE_STRICT, &cause) != 0)
+        return why_set(why, ERR_INVALID, "cannot read --config-file %s: %s", path, cause.text);
+    if (read_text(&c, file.text, &cause) != 0)
+        return why_set(why, ERR_INVALID, "%s:%zu: %s", path, c.line, cause.text);
+    return 0;
 }

@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "cmd/as_etcd/as_etcd.h"
 #include "cmd/limits.h"
 #include "cmd/offline/datadir_backup.h"
@@ -63,18 +64,16 @@ static enum err load_users_file(struct conversion *c, struct why *why)
 
 static enum err hash_password_file(const char *path, struct bytes *hash, struct why *why)
 {
-    char text[2 * PASSWORD_MAX_BYTES];
-    const int size = file_load(path, text, sizeof text);
+    text_file_auto_t file = {};
+    struct why cause;
 
-    if (size < 0)
-        return file_explain(why, size, "read", path);
-    struct view password = view_of(text, (size_t)size);
+    if (text_file_load(&file, path, CONVERT_PASSWORD_FILE_MAX_BYTES, TEXT_FILE_STRICT, &cause) != 0)
+        return why_set(why, ERR_INVALID, "cannot read %.200s: %s", path, cause.text);
+    const struct view password = text_trim(file.text, "\r\n");
 
-    (void)text_skip(&password, "\xef\xbb\xbf"); /* the byte-order mark */
-    password = text_trim(password, "\r\n");
     if (password.size == 0 || memchr(password.data, '\n', password.size) != NULL || !password_hash_now(password, hash))
-        return why_set(why, ERR_INVALID, "%.200s must contain one line of UTF-8, with a password of 1 to %u bytes",
-                       path, (unsigned)PASSWORD_MAX_BYTES);
+        return why_set(why, ERR_INVALID, "%.200s must contain one line, with a password of 1 to %u bytes", path,
+                       (unsigned)PASSWORD_MAX_BYTES);
     return 0;
 }
 

@@ -1,14 +1,14 @@
 #include "cmd/options/env_file.h"
 
 #include <ctype.h>
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "cmd/limits.h"
 
 #define BLANKS     " \t"
@@ -110,8 +110,6 @@ static enum err take_value(const char **at, struct bytes *value, struct why *why
         *at += strspn(*at, BLANKS);
     }
     take_unquoted(at, value);
-    if (value->size > 0 && !text_is_utf8(bytes_view(value)))
-        return why_set(why, ERR_INVALID, "systemd refuses a value that is not UTF-8");
     bytes_append_char(value, '\0');
     return 0;
 }
@@ -146,23 +144,22 @@ static unsigned line_of(const char *text, const char *place)
 
 /* To systemd a byte-order mark is a part of the first name, so it skips that line. Only an empty
  * line can be spared, or a comment without "=", after which systemd would read a value. */
-static enum err take_mark(const char **at, struct why *why)
+static enum err check_mark(enum unicode_mark mark, const char *text, struct why *why)
 {
-    if (strncmp(*at, TEXT_BYTE_ORDER_MARK, strlen(TEXT_BYTE_ORDER_MARK)) != 0)
+    if (unicode_is_utf16(mark))
+        return why_set(why, ERR_INVALID, "systemd rejects UTF-16: save the file as UTF-8, without a byte-order mark");
+    if (mark == UNICODE_UNMARKED || ends_line(*text))
         return 0;
-    *at += strlen(TEXT_BYTE_ORDER_MARK);
-    if (ends_line(**at))
-        return 0;
-    if (is_one_of(**at, "#;") && (*at)[strcspn(*at, "=" LINE_ENDS)] != '=')
+    if (is_one_of(*text, "#;") && text[strcspn(text, "=" LINE_ENDS)] != '=')
         return 0;
     return why_set(why, ERR_INVALID, "systemd ignores a line after a byte-order mark: save the file without it");
 }
 
-static enum err take_lines(const char *path, const char *text, struct why *why)
+static enum err take_lines(const char *path, const struct text_file *file, struct why *why)
 {
-    const char *at = text, *line = text;
+    const char *text = (const char *)file->text.data, *at = text, *line = text;
     struct why fault = {};
-    enum err err = take_mark(&at, &fault);
+    enum err err = check_mark(file->mark, text, &fault);
 
     while (err == 0) {
         at += strspn(at, BLANKS LINE_ENDS);
@@ -174,41 +171,15 @@ static enum err take_lines(const char *path, const char *text, struct why *why)
     return why_set(why, err, "%s:%u: %s", path, line_of(text, line), fault.text);
 }
 
-/* `text` has room for ENV_FILE_MAX_BYTES and a NUL. */
-static enum err read_text(FILE *file, const char *path, char *text, struct why *why)
-{
-    const size_t size = fread(text, 1, ENV_FILE_MAX_BYTES, file);
-
-    text[size] = '\0';
-    if (ferror(file))
-        return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
-    if (size == ENV_FILE_MAX_BYTES)
-        return why_set(why, ERR_INVALID, "-env-file %s is too large for an environment file", path);
-    if (strlen(text) != size)
-        return why_set(why, ERR_INVALID, "%s contains a NUL byte, which systemd rejects: save it as UTF-8, not UTF-16",
-                       path);
-    return 0;
-}
-
-static enum err load(FILE *file, const char *path, struct why *why)
-{
-    char *text = xmalloc(ENV_FILE_MAX_BYTES + 1);
-    enum err err = read_text(file, path, text, why);
-
-    if (err == 0)
-        err = take_lines(path, text, why);
-    free(text);
-    return err;
-}
-
 enum err env_file_load(const char *path, struct why *why)
 {
-    if (strcmp(path, "-") == 0)
-        return load(stdin, path, why);
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
-    enum err err = load(file, path, why);
-    fclose(file);
-    return err;
+    text_file_auto_t file = {};
+    struct why cause;
+    const enum err err = strcmp(path, "-") == 0
+                             ? text_file_read(&file, STDIN_FILENO, ENV_FILE_MAX_BYTES, TEXT_FILE_STRICT, &cause)
+                             : text_file_load(&file, path, ENV_FILE_MAX_BYTES, TEXT_FILE_STRICT, &cause);
+
+    if (err != 0)
+        return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, cause.text);
+    return take_lines(path, &file, why);
 }

@@ -278,7 +278,9 @@ static enum contact contact_after(const struct transfer *t, CURLcode failure)
 
 static bool is_corrupt(const char *file, struct why *corruption)
 {
-    return file != NULL && pem_find_corruption(file, corruption);
+    text_file_auto_t pem = {};
+
+    return file != NULL && pem_load_regular(&pem, file) && pem_find_corruption(pem.text, corruption);
 }
 
 static void read_failure(const struct transfer *t, const struct http_server *server, CURLcode failure,
@@ -314,25 +316,31 @@ static bool curl_has_our_openssl(void)
     return library != NULL && view_starts_with(view_of_text(library), view_of_text(ours));
 }
 
+static bool set_blob(CURL *curl, CURLoption option, struct view text)
+{
+    struct curl_blob blob = {.data = (void *)(uintptr_t)text.data, .len = text.size, .flags = CURL_BLOB_COPY};
+
+    return curl_easy_setopt(curl, option, &blob) == CURLE_OK;
+}
+
+/* libcurl cannot decode UTF-16, so it gets the text of such a file. Any other file it reads itself,
+ * and only for a new connection. */
+static void set_pem_file(CURL *curl, CURLoption of_path, CURLoption of_text, const char *path)
+{
+    text_file_auto_t pem = {};
+
+    if (path != NULL && pem_load_regular(&pem, path) && unicode_is_utf16(pem.mark) && set_blob(curl, of_text, pem.text))
+        return;
+    curl_easy_setopt(curl, of_path, path);
+}
+
 /* Given a path, libcurl opens the file once for the certificate and again for the key, and these do
  * not match if a renewal replaces the file in between. Returns false if it cannot be read. */
 static bool set_certificate_and_key(CURL *curl, const char *path)
 {
-    FILE *file = fopen(path, "re");
-    struct stat st;
-    bool is_set = false;
+    text_file_auto_t pem = {};
 
-    if (file == NULL)
-        return false;
-    if (fstat(fileno(file), &st) == 0 && st.st_size > 0 && st.st_size <= CLIENT_CERT_FILE_MAX_BYTES) {
-        struct curl_blob pem = {.data = xcalloc(1, (size_t)st.st_size), .flags = CURL_BLOB_COPY};
-
-        pem.len = fread(pem.data, 1, (size_t)st.st_size, file);
-        is_set = curl_easy_setopt(curl, CURLOPT_SSLCERT_BLOB, &pem) == CURLE_OK;
-        free(pem.data);
-    }
-    fclose(file);
-    return is_set;
+    return pem_load_regular(&pem, path) && pem.text.size > 0 && set_blob(curl, CURLOPT_SSLCERT_BLOB, pem.text);
 }
 
 static void set_certificate(CURL *curl, const struct http_server *server)
@@ -342,8 +350,8 @@ static void set_certificate(CURL *curl, const struct http_server *server)
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, ""); /* OpenSSL would ask at the terminal */
     if (is_one_file && curl_has_our_openssl() && set_certificate_and_key(curl, server->cert_file))
         return;
-    curl_easy_setopt(curl, CURLOPT_SSLCERT, server->cert_file);
-    curl_easy_setopt(curl, CURLOPT_SSLKEY, server->key_file);
+    set_pem_file(curl, CURLOPT_SSLCERT, CURLOPT_SSLCERT_BLOB, server->cert_file);
+    set_pem_file(curl, CURLOPT_SSLKEY, CURLOPT_SSLKEY_BLOB, server->key_file);
 }
 
 /* A password goes with each request, because a login token could expire during a watch or a lock.
@@ -374,7 +382,7 @@ static void set_server(CURL *curl, const struct http_server *server, const char 
     if (curl_has_our_openssl())
         curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, use_chain_verify);
     if (server->ca_file != NULL) {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, server->ca_file);
+        set_pem_file(curl, CURLOPT_CAINFO, CURLOPT_CAINFO_BLOB, server->ca_file);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's CAs */
     }
     if (server->cert_file != NULL)

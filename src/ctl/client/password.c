@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/text_file.h"
 #include "ctl/io/exit_status.h"
 
 #define TERMINAL "/dev/tty" /* standard input may contain a value or a backup */
@@ -36,30 +37,49 @@ void password_take_from_environment(char password[PASSWORD_SIZE])
 /* ---- files ---- */
 
 /* With LINE_UNREADABLE, errno has the cause. */
-enum line { LINE_READ, LINE_EMPTY, LINE_TOO_LONG, LINE_NOT_UTF8, LINE_UNREADABLE };
+enum line { LINE_READ, LINE_EMPTY, LINE_TOO_LONG, LINE_NOT_TEXT, LINE_UNREADABLE };
+
+/* Whether the first bytes of a file end with a newline, in the file's encoding. */
+static bool ends_line(struct view bytes)
+{
+    text_file_auto_t file = {};
+
+    if (text_file_decode(&file, bytes, TEXT_FILE_OR_BYTES, NULL) != 0)
+        return false;
+    return file.text.size > 0 && file.text.data[file.text.size - 1] == '\n';
+}
+
+static enum line take_line(struct view bytes, enum text_file_rule rule, char line[PASSWORD_SIZE])
+{
+    text_file_auto_t file = {};
+
+    if (text_file_decode(&file, bytes, rule, NULL) != 0)
+        return LINE_NOT_TEXT;
+    struct view text = text_cut(&file.text, '\n');
+    if (text.size > 0 && text.data[text.size - 1] == '\r')
+        text.size--;
+    const enum err err = text_copy(line, PASSWORD_SIZE, text);
+    if (err != 0)
+        return err == ERR_TOO_LONG ? LINE_TOO_LONG : LINE_NOT_TEXT;
+    return text.size > 0 ? LINE_READ : LINE_EMPTY;
+}
 
 /* Reads single bytes, so that the rest of a pipe remains for the subcommand. */
-static enum line read_line(int fd, char line[PASSWORD_SIZE])
+static enum line read_line(int fd, enum text_file_rule rule, char line[PASSWORD_SIZE])
 {
+    uint8_t bytes[2 * (PASSWORD_SIZE + 3)] = {}; /* in UTF-16, with a mark and CR LF */
+    enum line outcome = LINE_TOO_LONG;
     size_t size = 0;
     ssize_t count = 0;
-    char byte = 0;
 
-    while ((count = read(fd, &byte, 1)) == 1 && byte != '\n') {
-        if (byte == '\0') /* as in UTF-16, which the ">" of Windows PowerShell writes */
-            return LINE_NOT_UTF8;
-        if (size == PASSWORD_SIZE - 1)
-            return LINE_TOO_LONG;
-        line[size++] = byte;
-        if (view_equal(view_of(line, size), view_of_text(TEXT_BYTE_ORDER_MARK)))
-            size = 0;
-    }
+    while (size < sizeof bytes && !ends_line(view_of(bytes, size)) && (count = read(fd, bytes + size, 1)) == 1)
+        size++;
     if (count < 0)
-        return LINE_UNREADABLE;
-    if (size > 0 && line[size - 1] == '\r')
-        size--;
-    line[size] = '\0';
-    return size > 0 ? LINE_READ : LINE_EMPTY;
+        outcome = LINE_UNREADABLE;
+    else if (size < sizeof bytes)
+        outcome = take_line(view_of(bytes, size), rule, line);
+    explicit_bzero(bytes, sizeof bytes);
+    return outcome;
 }
 
 static enum line read_file(const char *path, char line[PASSWORD_SIZE])
@@ -68,7 +88,7 @@ static enum line read_file(const char *path, char line[PASSWORD_SIZE])
 
     if (fd < 0)
         return LINE_UNREADABLE;
-    const enum line outcome = read_line(fd, line);
+    const enum line outcome = read_line(fd, TEXT_FILE_STRICT, line);
     const int failure = errno;
     close(fd);
     errno = failure;
@@ -84,8 +104,8 @@ static void exit_unless_read(enum line outcome, const char *source)
         errx(EXIT_USAGE, "the password from %s is empty", source);
     case LINE_TOO_LONG:
         errx(EXIT_USAGE, "the password from %s is too long", source);
-    case LINE_NOT_UTF8:
-        errx(EXIT_USAGE, "the password from %s contains a zero byte: use UTF-8, not UTF-16", source);
+    case LINE_NOT_TEXT:
+        errx(EXIT_USAGE, "cannot read the password from %s: " UNICODE_NOT_TEXT, source);
     case LINE_UNREADABLE:
         err(EXIT_LOCAL_ERROR, "cannot read the password from %s", source);
     }
@@ -160,7 +180,7 @@ static bool prompt_once(int terminal, const char *user, char password[PASSWORD_S
     dprintf(terminal, "Password for %s: ", user);
     const bool has_line = await_line(terminal, &signals);
     if (has_line)
-        *outcome = read_line(terminal, password);
+        *outcome = read_line(terminal, TEXT_FILE_OR_BYTES, password); /* in any locale */
     /* The shell must not receive a part of a password. */
     tcsetattr(terminal, *outcome == LINE_READ ? TCSANOW : TCSAFLUSH, &original);
     dprintf(terminal, "\n");

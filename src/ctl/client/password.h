@@ -11,7 +11,7 @@
  * to "" if the variable is unset. */
 void password_take_from_environment(char password[PASSWORD_SIZE]);
 
-/* Reads the first line of a file, without its byte-order mark and line end. Exits with
+/* Reads the first line of a text file (text_file.h), without its line end. Exits with
  * EXIT_LOCAL_ERROR if the file cannot be read, or with EXIT_USAGE if that line is no password. */
 void password_read(const char *path, char password[PASSWORD_SIZE]);
 /* Replaces `password` if the file now has a different one. */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/text_file.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
@@ -23,40 +24,28 @@ static bool is_token(const char *word)
     return strlen(word) == TOKEN_DIGITS && strspn(word, "0123456789abcdefABCDEF") == TOKEN_DIGITS;
 }
 
-/* The ">" of Windows PowerShell writes UTF-16, after its byte-order mark. */
-static bool is_utf16(const char *word)
+static enum err read_first_word(const char *path, char word[WORD_SIZE], struct why *why)
 {
-    return strncmp(word, "\xff\xfe", 2) == 0 || strncmp(word, "\xfe\xff", 2) == 0;
-}
+    text_file_auto_t file = {};
+    const enum err err = text_file_load(&file, path, TOKEN_FILE_MAX_BYTES, TEXT_FILE_STRICT, why);
 
-/* False: errno says why. */
-static bool read_first_word(const char *path, char word[WORD_SIZE])
-{
-    FILE *file = fopen(path, "r");
-
-    if (file == NULL)
-        return false;
-    /* The first fscanf skips the mark if an editor has written one. */
-    if (fscanf(file, TEXT_BYTE_ORDER_MARK) == EOF || fscanf(file, "%65s", word) != 1)
+    if (err == 0 && sscanf((const char *)file.text.data, "%65s", word) != 1)
         word[0] = '\0';
-    const int failure = ferror(file) ? errno : 0;
-    fclose(file);
-    errno = failure;
-    return failure == 0;
+    return err;
 }
 
 void token_read(const char *path, char token[TOKEN_SIZE])
 {
     char word[WORD_SIZE] = "";
     const bool path_is_token = strspn(path, "0123456789abcdef") == TOKEN_DIGITS;
-    const bool is_read = read_first_word(path, word);
+    struct why why;
+    const enum err err = read_first_word(path, word, &why);
 
-    if (!is_read && path_is_token) /* a token must not get into a log */
-        err(EXIT_USAGE, "-token-file takes a file, not the token");
-    if (!is_read)
-        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
-    if (is_utf16(word))
-        errx(EXIT_USAGE, "-token-file %s is UTF-16: save it as UTF-8, or make it with raftctl token -out", path);
+    if (err != 0 && path_is_token) /* a token must not get into a log */
+        errx(EXIT_USAGE, "-token-file takes a file, not the token: %s", why.text);
+    if (err != 0)
+        errx(err == ERR_MALFORMED || err == ERR_TOO_LONG ? EXIT_USAGE : EXIT_LOCAL_ERROR, "-token-file %s: %s", path,
+             why.text);
     if (!is_token(word))
         errx(EXIT_USAGE, "-token-file %s does not begin with a token of %d hexadecimal digits", path, TOKEN_DIGITS);
     memcpy(token, word, TOKEN_SIZE);
@@ -69,7 +58,7 @@ enum token_change token_reread(const char *path, char token[TOKEN_SIZE])
 
     if (stat(path, &file) == 0 && !S_ISREG(file.st_mode)) /* reading a pipe again could block */
         return TOKEN_UNCHANGED;
-    if (!read_first_word(path, word) || !is_token(word))
+    if (read_first_word(path, word, NULL) != 0 || !is_token(word))
         return TOKEN_MISSING;
     if (strcmp(word, token) == 0)
         return TOKEN_UNCHANGED;

@@ -263,7 +263,6 @@ const struct tree_node *import_parse_env(struct tree *t)
     struct parser p = {.tree = t, .cursor = {.at = t->source.text, .line = 1}, .value.limit = OPTIONS_VALUE_SIZE_MAX};
     struct tree_node *mapping = tree_new_node(t, TREE_MAPPING, 1);
 
-    t->source.wrong_format = import_guess_other_format(&t->source);
     for (;;) {
         cursor_take_any(&p.cursor, BLANKS "\n");
         if (*p.cursor.at == '\0')

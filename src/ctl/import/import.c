@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <stdcountof.h>
 #include <stdio.h>
-#include <strings.h>
 
 #include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
@@ -20,13 +19,12 @@
 static const struct format {
     const char *name;
     const struct tree_node *(*parse)(struct tree *t);
-    enum source_encodings encodings;
     bool has_documents;
 } formats[] = {
     {.name = "env", .parse = import_parse_env},
     {.name = "json", .parse = import_parse_json},
     {.name = "yaml", .parse = import_parse_yaml, .has_documents = true},
-    {.name = "properties", .parse = import_parse_properties, .encodings = SOURCE_ALSO_LATIN1, .has_documents = true},
+    {.name = "properties", .parse = import_parse_properties, .has_documents = true},
     {.name = "consul", .parse = import_parse_consul},
     {.name = "etcd", .parse = import_parse_etcd},
 };
@@ -38,9 +36,7 @@ static const struct format *find_format(const char *name)
     for (size_t i = 0; i < countof(formats); i++)
         if (strcmp(name, formats[i].name) == 0)
             return &formats[i];
-    if (strcasecmp(name, "toml") == 0 || strcasecmp(name, "ini") == 0)
-        errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for %s, " IMPORT_CONVERSION_ADVICE, name);
-    errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for JSON Lines, omit it");
+    errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for JSON Lines, omit it; for others, see raftd-recipes(7)");
 }
 
 /* As JSON or YAML, etcd's output would give keys such as kvs/0/key, with base64 as their values. */
@@ -175,7 +171,7 @@ static uint64_t import_format(struct ctl *ctl)
 
     if (args->document != 0 && !format->has_documents)
         errx(EXIT_USAGE, "-document requires -format yaml or properties");
-    tree_open(&tree, args, format->encodings);
+    tree_open(&tree, args);
     format = correct_format(format, &tree.source);
     const struct tree_node *root = format->parse(&tree);
     const struct flat_file file = import_flatten(&tree, root, decoded_prefix);

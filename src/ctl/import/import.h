@@ -9,8 +9,7 @@
 #include "ctl/import/tree.h"
 #include "ctl/io/key_names.h"
 
-#define IMPORT_FORMATS           "env, json, yaml, properties, consul or etcd"
-#define IMPORT_CONVERSION_ADVICE "convert it to JSON with the command in raftd-recipes(7), and use -format json"
+#define IMPORT_FORMATS "env, json, yaml, properties, consul or etcd"
 
 /* Imports a JSON Lines file, honouring -dry-run. Returns the number of keys. */
 uint64_t import_lines(struct ctl *ctl);
@@ -26,8 +25,6 @@ const struct tree_node *import_parse_etcd(struct tree *t);
 bool import_is_etcd(const struct source *s);
 /* Returns whether the result of import_parse_json is the output of consul kv export. */
 bool import_is_consul(const struct tree_node *root);
-/* Returns a message if a supposed .env file seems to have another format, and otherwise NULL. */
-const char *import_guess_other_format(const struct source *s);
 
 /* Two sorted mappings. */
 struct flat_file {

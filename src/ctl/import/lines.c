@@ -129,7 +129,7 @@ uint64_t import_lines(struct ctl *ctl)
     spool_open_file(&file, args->operands[0]);
     const uint64_t count = check_file(args, &file);
     consent_exit_if_objected();
-    spool_map(&file);
+    spool_map_file(&file);
     if (args->dry_run ? client_can_predict_or_warn(&ctl->client) : client_can_predict(&ctl->client))
         send_file(&ctl->client, &file, count, PASS_DRY_RUN);
     if (!args->dry_run)

@@ -96,14 +96,17 @@ static bool parse_unit(struct cursor *c, uint32_t *unit)
 static void parse_unicode(struct parser *p, struct cursor *c, struct bytes *out)
 {
     uint32_t units[2] = {};
+    uint8_t utf8[UNICODE_UTF8_MAX_BYTES] = {};
 
     if (!parse_unit(c, &units[0]))
         source_error(&p->tree->source, c->line,
                      "a backslash and u need four hexadecimal digits: add them, or double the backslash");
     struct cursor after_pair = *c;
     (void)parse_unit(&after_pair, &units[1]);
-    if (unicode_append_units(out, units) == 2)
+    const uint32_t joined = unicode_join_surrogates(units);
+    if (joined != 0)
         *c = after_pair;
+    bytes_append(out, utf8, unicode_encode(joined != 0 ? joined : units[0], utf8));
 }
 
 static char unescape(char c)

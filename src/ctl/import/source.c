@@ -4,12 +4,11 @@
 #include <err.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/check.h"
-#include "base/text.h"
-#include "base/unicode.h"
+#include "base/text_file.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/io/spool.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
@@ -42,8 +41,6 @@ void source_error(struct source *s, size_t line, const char *format, ...)
 {
     va_list arguments;
 
-    if (s->wrong_format != NULL)
-        source_refuse(s, line, "%s", s->wrong_format);
     if (line == s->error_line)
         return;
     s->error_line = line;
@@ -71,55 +68,24 @@ void source_refuse(const struct source *s, size_t line, const char *format, ...)
     exit(EXIT_REFUSED);
 }
 
-/* ---- ISO 8859-1 ---- */
-
-/* A UTF-8 sequence indicates mixed encodings, a C1 control character a Windows code page, and a NUL
- * UTF-16. */
-static bool is_latin1(struct view text)
-{
-    if (memchr(text.data, '\0', text.size) != NULL)
-        return false;
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] >= 0x80 && text.data[i] < 0xa0)
-            return false;
-        if (text_utf8_length(view_of(text.data + i, text.size - i)) > 1)
-            return false;
-    }
-    return true;
-}
-
-static void convert_latin1(struct bytes *out, struct view text)
-{
-    for (size_t i = 0; i < text.size; i++)
-        unicode_append_character(out, text.data[i]);
-}
-
 /* ---- the text ---- */
 
-void source_open(struct source *s, const char *path, enum source_encodings encodings)
+void source_open(struct source *s, const char *path)
 {
-    bytes_auto_t converted = {.limit = BYTES_NO_LIMIT};
-    struct spool file;
+    const bool is_input = strcmp(path, "-") == 0;
+    text_file_auto_t file = {};
+    struct why why;
+    const enum err err = is_input ? text_file_read(&file, STDIN_FILENO, IMPORT_TEXT_MAX_BYTES, TEXT_FILE_STRICT, &why)
+                                  : text_file_load(&file, path, IMPORT_TEXT_MAX_BYTES, TEXT_FILE_STRICT, &why);
 
-    spool_open_file(&file, path);
-    *s = (struct source){.name = file.name};
-    struct reader *reader = spool_reader(&file);
-    const bool is_too_large = reader_has(reader, IMPORT_TEXT_MAX_BYTES + 1);
-    reader_free(reader);
-    if (is_too_large)
+    *s = (struct source){.name = is_input ? "standard input" : path};
+    if (err == ERR_TOO_LONG)
         errx(EXIT_REFUSED, "nothing was written: %s is larger than %u MiB: split it", s->name, IMPORT_TEXT_MAX_MIB);
-    spool_map(&file);
-
-    size_t invalid_line = 0;
-    s->text = plain_text_new(file.content, &invalid_line);
-    if (s->text == NULL && encodings == SOURCE_ALSO_LATIN1 && is_latin1(file.content)) {
-        warnx("warning: the file is not UTF-8, and is read as ISO 8859-1; convert any other encoding with iconv");
-        convert_latin1(&converted, file.content);
-        s->text = plain_text_new(bytes_view(&converted), &invalid_line);
-    }
-    if (s->text == NULL)
-        source_refuse(s, invalid_line, "this is not UTF-8 text: save the file as UTF-8, or convert it with iconv");
-    spool_close(&file);
+    if (err == ERR_MALFORMED)
+        source_refuse(s, file.invalid_line, UNICODE_NOT_TEXT);
+    if (err != 0)
+        errx(EXIT_LOCAL_ERROR, "%s: %s", s->name, why.text);
+    s->text = plain_text_new(file.text);
 }
 
 void source_close(struct source *s)

@@ -9,20 +9,15 @@
 #include "base/bytes.h"
 #include "ctl/io/plain_text.h"
 
-enum source_encodings { SOURCE_UNICODE, SOURCE_ALSO_LATIN1 };
-
 struct source {
     const char *name;
     char *text;         /* a plain text (plain_text.h) */
     size_t error_count; /* the number of errors that source_error has printed */
     size_t error_line;  /* the line of the last of those errors */
-    /* If not NULL, the first source_error prints this message instead of its own, and exits. */
-    const char *wrong_format;
 };
 
-/* Reads the file, or standard input for "-". Exits unless it is text in UTF-8, or in UTF-16 with a
- * byte-order mark, or in ISO 8859-1 if `encodings` allows that. */
-void source_open(struct source *s, const char *path, enum source_encodings encodings);
+/* Reads the file, or standard input for "-". Exits unless it is text (text_file.h). */
+void source_open(struct source *s, const char *path);
 void source_close(struct source *s);
 
 /* These functions print a message with the file's name and the line, and escape any control

@@ -6,10 +6,10 @@
 #include "base/check.h"
 #include "ctl/limits.h"
 
-void tree_open(struct tree *t, const struct arguments *args, enum source_encodings encodings)
+void tree_open(struct tree *t, const struct arguments *args)
 {
     *t = (struct tree){.args = args};
-    source_open(&t->source, args->operands[0], encodings);
+    source_open(&t->source, args->operands[0]);
 }
 
 /* The text is stored after the node, in the same allocation. */

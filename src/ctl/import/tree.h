@@ -38,7 +38,7 @@ struct tree {
 };
 
 /* Reads the first operand (source_open). The tree has no nodes yet. */
-void tree_open(struct tree *t, const struct arguments *args, enum source_encodings encodings);
+void tree_open(struct tree *t, const struct arguments *args);
 /* Returns an empty node. */
 struct tree_node *tree_new_node(struct tree *t, enum tree_kind kind, size_t line);
 /* Returns a scalar with a copy of `text`. */

@@ -143,14 +143,15 @@ int run_init(struct ctl *ctl)
 static struct bytes read_common_file(const struct setup *s, const char *name)
 {
     const struct path first = path_of(s->machines.all[0].directory, name);
+    const enum text_file_rule rule = strcmp(name, LAYOUT_USERS) == 0 ? TEXT_FILE_STRICT : TEXT_FILE_OR_BYTES;
     struct bytes content = {.limit = BYTES_NO_LIMIT};
 
-    draft_read(s->draft, first.text, &content);
+    draft_read(s->draft, first.text, rule, &content);
     for (unsigned i = 1; i < s->machines.count; i++) {
         const struct path path = path_of(s->machines.all[i].directory, name);
         bytes_auto_t other = {.limit = BYTES_NO_LIMIT};
 
-        draft_read(s->draft, path.text, &other);
+        draft_read(s->draft, path.text, rule, &other);
         if (!view_equal(bytes_view(&content), bytes_view(&other)))
             errx(EXIT_LOCAL_ERROR, "%s and %s differ in %s: copy the correct file over the other", first.text,
                  path.text, s->dir);

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/pem.h"
 #include "ctl/init/init_machines.h"
 #include "ctl/io/exit_status.h"
 
@@ -121,11 +122,6 @@ static void write_certificate(const X509 *x, struct bytes *out)
     move_text(memory, out);
 }
 
-static BIO *new_reader(struct view text)
-{
-    return checked(BIO_new_mem_buf(text.size > 0 ? (const void *)text.data : "", (int)text.size));
-}
-
 /* Returns the next certificate, or NULL. */
 static X509 *read_certificate(BIO *reader)
 {
@@ -154,7 +150,7 @@ void ca_create(struct ca *a)
 /* Returns the certificate that belongs to the key, or NULL. */
 static X509 *find_certificate(const EVP_PKEY *key, struct view certificates, struct why *why)
 {
-    BIO *reader = new_reader(certificates);
+    BIO *reader = pem_new_reader(certificates);
     X509 *x = read_certificate(reader);
 
     why_printf(why, "the CA certificate is not in PEM format");
@@ -169,7 +165,7 @@ static X509 *find_certificate(const EVP_PKEY *key, struct view certificates, str
 
 enum err ca_load(struct ca *a, struct view key, struct view certificates, struct why *why)
 {
-    BIO *reader = new_reader(key);
+    BIO *reader = pem_new_reader(key);
     struct ca loaded = {.key = PEM_read_bio_PrivateKey(reader, NULL, NULL, no_password)};
 
     BIO_free(reader);
@@ -222,7 +218,7 @@ bool ca_equal(const struct ca *a, const struct ca *b)
 
 void ca_unlist(const struct ca *a, struct view certificates, struct bytes *out)
 {
-    BIO *reader = new_reader(certificates);
+    BIO *reader = pem_new_reader(certificates);
     size_t begin = 0;
 
     for (X509 *x = read_certificate(reader); x != NULL; x = read_certificate(reader)) {
@@ -249,7 +245,7 @@ bool ca_is_listed(const struct ca *a, struct view certificates)
 
 bool ca_has_signed(const struct ca *a, struct view certificates)
 {
-    BIO *reader = new_reader(certificates);
+    BIO *reader = pem_new_reader(certificates);
     X509 *x = read_certificate(reader);
     const bool has_signed = x != NULL && X509_verify(x, a->key) == 1;
 
@@ -260,7 +256,7 @@ bool ca_has_signed(const struct ca *a, struct view certificates)
 
 struct validity ca_read_validity(struct view certificates)
 {
-    BIO *reader = new_reader(certificates);
+    BIO *reader = pem_new_reader(certificates);
     X509 *x = read_certificate(reader);
     struct validity validity = {};
     int days = 0, seconds = 0;

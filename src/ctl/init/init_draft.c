@@ -146,7 +146,7 @@ static struct stat inspect_file(const char *path)
     return st;
 }
 
-void draft_read(const struct draft *d, const char *name, struct bytes *out)
+static void read_bytes(const struct draft *d, const char *name, struct bytes *out)
 {
     const struct path path = path_of(d->dir, name);
     const size_t size = (size_t)inspect_file(path.text).st_size;
@@ -159,9 +159,19 @@ void draft_read(const struct draft *d, const char *name, struct bytes *out)
     if (fread(text, 1, size, file) != size)
         errx(EXIT_LOCAL_ERROR, "%s cannot be read to its end", path.text);
     fclose(file);
-    if (memchr(text, '\0', size) != NULL)
-        errx(EXIT_LOCAL_ERROR, "%s has a NUL byte: save it as UTF-8, not UTF-16", path.text);
     out->size += size;
+}
+
+void draft_read(const struct draft *d, const char *name, enum text_file_rule rule, struct bytes *out)
+{
+    bytes_auto_t bytes = {.limit = BYTES_NO_LIMIT};
+    text_file_auto_t file = {};
+    struct why why;
+
+    read_bytes(d, name, &bytes);
+    if (text_file_decode(&file, bytes_view(&bytes), rule, &why) != 0)
+        errx(EXIT_LOCAL_ERROR, "%s, %s", path_of(d->dir, name).text, why.text);
+    bytes_append(out, file.text.data, file.text.size);
 }
 
 /* ---- collecting ---- */
@@ -239,7 +249,7 @@ struct bytes *draft_replace_file(struct draft *d, const char *name)
 
     TAILQ_INSERT_HEAD(&d->moves, m, link);
     add_replaced_directory(d);
-    draft_read(d, name, add_file_like(d, path_of(d->replaced.text, name).text, &old));
+    read_bytes(d, name, add_file_like(d, path_of(d->replaced.text, name).text, &old));
     return add_file_like(d, name, &old);
 }
 
@@ -247,7 +257,7 @@ static bool has_content(const struct draft *d, const char *name, struct view con
 {
     bytes_auto_t old = {.limit = BYTES_NO_LIMIT};
 
-    draft_read(d, name, &old);
+    read_bytes(d, name, &old);
     return view_equal(bytes_view(&old), content);
 }
 

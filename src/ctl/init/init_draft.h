@@ -13,6 +13,7 @@
 #include <limits.h>
 
 #include "base/bytes.h"
+#include "base/text_file.h"
 
 #define DRAFT_REPLACED "replaced" /* the directory that keeps the old versions of files */
 
@@ -32,10 +33,10 @@ struct draft *draft_open(const char *dir);
 void draft_free(struct draft *d);
 
 /* All names are relative to the draft's directory. draft_finds returns whether a file exists, and
- * draft_read reads it. All use the disk, and ignore changes in the draft. */
+ * draft_read appends its text to `out`. All use the disk, and ignore changes in the draft. */
 bool draft_finds(const struct draft *d, const char *name);
 bool draft_finds_directory(const struct draft *d, const char *name);
-void draft_read(const struct draft *d, const char *name, struct bytes *out); /* appends to `out` */
+void draft_read(const struct draft *d, const char *name, enum text_file_rule rule, struct bytes *out);
 
 /* Adds a subdirectory, which must not exist yet, to a draft from draft_open. */
 void draft_add_directory(struct draft *d, const char *name);

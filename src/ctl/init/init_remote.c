@@ -9,7 +9,9 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/plain_text.h"
 #include "ctl/limits.h"
 
 #define BLANKS " \t\r"
@@ -88,28 +90,16 @@ void remote_write_drop_in(const char *path, struct bytes *out)
 
 void remote_read_config(const char *file, struct bytes *out)
 {
-    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
-    uint8_t *data = bytes_reserve(&buffer, INIT_RCLONE_CONFIG_MAX_BYTES + 1);
-    FILE *stream = fopen(file, "re");
+    text_file_auto_t config = {};
+    struct why why;
 
-    CHECK(data != NULL);
-    if (stream == NULL) {
-        warn("%s", file);
-        warnx("-rclone-config needs the file that \"rclone config file\" names");
-        exit(EXIT_LOCAL_ERROR);
+    if (text_file_load(&config, file, INIT_RCLONE_CONFIG_MAX_BYTES, TEXT_FILE_STRICT, &why) != 0) {
+        warnx("%s: %s", file, why.text);
+        errx(EXIT_LOCAL_ERROR, "-rclone-config needs the file that \"rclone config file\" names");
     }
-    struct view text = view_of(data, fread(data, 1, INIT_RCLONE_CONFIG_MAX_BYTES + 1, stream));
-    if (ferror(stream))
-        err(EXIT_LOCAL_ERROR, "%s", file);
-    fclose(stream);
-    if (text.size > INIT_RCLONE_CONFIG_MAX_BYTES)
-        errx(EXIT_LOCAL_ERROR, "%s is too large to be a configuration of rclone", file);
-    if (memchr(text.data, '\0', text.size) != NULL)
-        errx(EXIT_LOCAL_ERROR, "%s has a NUL byte: save it as UTF-8, not UTF-16", file);
-    (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
-    for (size_t i = 0; i < text.size; i++)
-        if (text.data[i] != '\r')
-            bytes_append_char(out, (char)text.data[i]);
+    char *text = plain_text_new(config.text);
+    bytes_append_text(out, text);
+    free(text);
 }
 
 /* "rclone config show REMOTE" prints the first for a password, and "rclone config redacted" the

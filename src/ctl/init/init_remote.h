@@ -13,7 +13,7 @@ void remote_check_for_service(const char *remote);
 /* Appends the drop-in file that lets a service write to this path. */
 void remote_write_drop_in(const char *path, struct bytes *out);
 
-/* Appends the contents of a file or pipe, without a byte-order mark and carriage returns. */
+/* Appends the text of a file or pipe, with LF as its line end. */
 void remote_read_config(const char *file, struct bytes *out);
 /* Checks that a service can use `config` for the remote. `file` is its name, or NULL if the user
  * has given none. Returns the number of remotes that it defines. */

@@ -141,13 +141,9 @@ int setup_finish(struct setup *s, const struct arguments *args)
 
 struct view setup_read_text(const struct setup *s, const char *name, struct bytes *buffer)
 {
-    struct view text;
-
     bytes_init(buffer, BYTES_NO_LIMIT);
-    draft_read(s->draft, name, buffer);
-    text = bytes_view(buffer);
-    (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
-    return text;
+    draft_read(s->draft, name, TEXT_FILE_STRICT, buffer);
+    return bytes_view(buffer);
 }
 
 void setup_load_ca(struct setup *s)
@@ -319,7 +315,7 @@ void setup_admit(struct setup *s, const struct machine *m, const struct new_user
     const struct path path = path_of(m->directory, LAYOUT_USERS);
     bytes_auto_t users = {.limit = BYTES_NO_LIMIT};
 
-    draft_read(s->draft, path.text, &users);
+    draft_read(s->draft, path.text, TEXT_FILE_STRICT, &users);
     switch (init_users_find(bytes_view(&users), user)) {
     case USER_PRESENT:
         break;

@@ -45,7 +45,7 @@ void setup_add_machine(struct setup *s, const char *source, struct view word, co
 void setup_add_host(struct server_hosts *hosts, const char *host);
 void setup_take_aliases(struct setup *s, const char *source, struct view list);
 
-/* Initializes `buffer` with a file's contents, and returns them without a byte-order mark. */
+/* Initializes `buffer` with the text of a file, and returns it. */
 struct view setup_read_text(const struct setup *s, const char *name, struct bytes *buffer);
 bool setup_is_client(const struct setup *s, const char *name);
 /* Takes the next name from a view of s->clients. Returns NULL at the end. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "ctl/client/token.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/io/exit_status.h"
@@ -68,9 +69,8 @@ static bool spells(struct view word, const char *name)
 enum user_presence init_users_find(struct view file, const struct new_user *u)
 {
     while (file.size > 0) {
-        struct view line = text_cut(&file, '\n');
+        struct view line = unicode_without_mark(text_cut(&file, '\n'));
 
-        (void)text_skip(&line, TEXT_BYTE_ORDER_MARK);
         if (spells(text_word(&line, BLANKS), u->name))
             return view_equal(text_word(&line, BLANKS), view_of_text(u->permissions)) ? USER_PRESENT
                                                                                       : USER_HAS_OTHER_LINE;

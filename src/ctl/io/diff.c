@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
@@ -222,8 +223,7 @@ static bool has_crlf(struct view text)
 
 static bool has_byte_order_mark(struct view text)
 {
-    return view_starts_with(text, view_of_text(TEXT_BYTE_ORDER_MARK)) ||
-           view_starts_with(text, view_of_text("\xff\xfe")) || view_starts_with(text, view_of_text("\xfe\xff"));
+    return unicode_take_mark(&text) != UNICODE_UNMARKED;
 }
 
 void diff_print_encoding(struct diff_texts texts)

@@ -13,9 +13,8 @@ struct cursor {
     size_t line; /* the first line is 1 */
 };
 
-/* Converts UTF-8, or UTF-16 with a byte-order mark. The caller frees the result. Returns NULL for
- * any other input, and then sets *invalid_line. */
-char *plain_text_new(struct view input, size_t *invalid_line);
+/* Converts the line ends of a text that text_file.h has decoded. The caller frees the result. */
+char *plain_text_new(struct view text);
 
 /* Advances by `size` bytes, and returns them. */
 struct view cursor_take(struct cursor *c, size_t size);

@@ -153,7 +153,32 @@ static size_t from_spool(struct reader *r, void *out, size_t max)
 
 struct reader *spool_reader(struct spool *s)
 {
-    return s->content.data != NULL ? reader_of_view(s->content) : reader_new(from_spool, s, 0);
+    return reader_of_file(s->content.data != NULL ? reader_of_view(s->content) : reader_new(from_spool, s, 0));
+}
+
+void spool_replace(struct spool *s, struct spool *other)
+{
+    other->name = s->name;
+    spool_map(other);
+    spool_close(s);
+    *s = *other;
+}
+
+void spool_map_file(struct spool *s)
+{
+    spool_map(s);
+    struct reader *text = spool_reader(s);
+    struct spool converted;
+
+    if (text->encoded != NULL) {
+        spool_open(&converted);
+        while (reader_has(text, 1))
+            spool_append(&converted, reader_take(text, text->rest.size));
+        if (text->err != 0)
+            errx(EXIT_LOCAL_ERROR, "%s has changed while it was read", s->name);
+        spool_replace(s, &converted);
+    }
+    reader_free(text);
 }
 
 /* Another program may have read the beginning of standard input, and that part does not count. */

@@ -36,6 +36,10 @@ void spool_append(void *spool, struct view piece);
 /* Sets `content` to all the data. If the user's input is a stream, a reader must have reached its
  * end. */
 void spool_map(struct spool *s);
+/* Sets `content` to what spool_reader has read to its end: UTF-16 is converted to UTF-8. */
+void spool_map_file(struct spool *s);
+/* Closes `s`, which takes over the data of `other` and keeps its name. It is then mapped. */
+void spool_replace(struct spool *s, struct spool *other);
 void spool_close(struct spool *s);
 
 #endif

@@ -97,10 +97,7 @@ static void convert_etcd_snapshot(struct backup_file *f, enum backup_use use)
     reader_free(dump);
     import_free(import);
     reader_free(in);
-    converted.name = file->name;
-    spool_map(&converted);
-    spool_close(file);
-    *file = converted;
+    spool_replace(file, &converted);
 }
 
 static void check(struct backup_file *f, enum backup_use use)
@@ -136,7 +133,7 @@ void backup_file_open(struct backup_file *f, const char *path, struct view prefi
     if (begins_with_pair(&f->spool))
         errx(EXIT_REFUSED, "%s contains keys but is not a backup: use raftctl import", f->spool.name);
     check(f, use);
-    spool_map(&f->spool);
+    spool_map_file(&f->spool);
     if (count_leases(f) > 0)
         qsort(f->leases.data, count_leases(f), sizeof(struct lease_time), compare_leases);
 }

@@ -1,8 +1,10 @@
 #include "ctl/key_sets/syntax.h"
 
 #include <stdcountof.h>
+#include <sys/param.h>
 
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/yaml_syntax.h"
 #include "ctl/args/consent.h"
 #include "ctl/io/json_events.h"
@@ -75,11 +77,11 @@ static bool is_due_to_action(const struct format *format, const char *text, stru
 
 static struct fault find_fault(const struct format *format, struct view value)
 {
-    size_t invalid_line = 0;
-    char *text = plain_text_new(value, &invalid_line);
+    text_file_auto_t file = {};
 
-    if (text == NULL)
-        return (struct fault){invalid_line, "it is not UTF-8 or UTF-16 text"};
+    if (text_file_decode(&file, value, TEXT_FILE_STRICT, NULL) != 0)
+        return (struct fault){MAX(file.invalid_line, 1), "it is not UTF-8 or UTF-16 text"};
+    char *text = plain_text_new(file.text);
     struct fault fault = format->find_fault(text);
     if (fault.line != 0 && is_due_to_action(format, text, fault))
         fault = (struct fault){};

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "etcd/limits.h"
 #include "etcd/message/json_numbers.h"
 #include "wire/base64.h"
@@ -240,8 +241,7 @@ static enum err refuse_body(const char *reason, struct why *why)
 /* Appends the body in the form that jansson is to get. */
 static enum err prepare_body(struct view json, size_t values_max, struct bytes *out, struct why *why)
 {
-    text_skip(&json, TEXT_BYTE_ORDER_MARK);
-    json = text_trim(json, BLANKS);
+    json = text_trim(unicode_without_mark(json), BLANKS);
     if (is_too_complex(json, values_max))
         return refuse_body("it has too many values, or is nested too deeply", why);
     if (json.size == 0)

@@ -132,7 +132,7 @@ struct reader *dump_stream_reader(FILE *stream)
     struct stat st;
     bool has_size = fstat(fileno(stream), &st) == 0 && S_ISREG(st.st_mode) && ftello(stream) == 0;
 
-    return reader_new(from_stream, stream, has_size ? (uint64_t)st.st_size : 0);
+    return reader_of_file(reader_new(from_stream, stream, has_size ? (uint64_t)st.st_size : 0));
 }
 
 static enum err read_header(struct dump_file *f, uint64_t *cluster, struct raft_pos *pos)

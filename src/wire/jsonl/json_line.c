@@ -2,9 +2,9 @@
 
 #include <stdcountof.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "wire/limits.h"
 
 static bool take(struct json_line *c, uint8_t wanted)
@@ -65,63 +65,27 @@ static bool take_unit(struct json_line *c, uint32_t *unit)
     return true;
 }
 
-/* UTF-16 writes a character from U+10000 on as a high and a low surrogate, of ten bits each. */
-#define HIGH_SURROGATE_FIRST 0xd800
-#define LOW_SURROGATE_FIRST  0xdc00
-#define LOW_SURROGATE_LAST   0xdfff
-
-static bool is_high_surrogate(uint32_t unit)
-{
-    return unit >= HIGH_SURROGATE_FIRST && unit < LOW_SURROGATE_FIRST;
-}
-
-static bool is_low_surrogate(uint32_t unit)
-{
-    return unit >= LOW_SURROGATE_FIRST && unit <= LOW_SURROGATE_LAST;
-}
-
 /* The character that an escape sequence stands for. A surrogate without its partner is invalid. */
 static bool take_escape(struct json_line *c, uint32_t *character)
 {
     static const char letters[] = "\"\\/bfnrt", meant[] = "\"\\/\b\f\n\r\t";
     const char *letter = c->at < c->end ? memchr(letters, *c->at, sizeof letters - 1) : NULL;
-    uint32_t low = 0;
+    uint32_t units[2] = {};
 
     if (letter != NULL) {
         c->at++;
         *character = (uint8_t)meant[letter - letters];
         return true;
     }
-    if (!take_unit(c, character))
+    if (!take_unit(c, &units[0]))
         return false;
-    if (is_low_surrogate(*character))
-        return false;
-    if (!is_high_surrogate(*character))
+    *character = units[0];
+    if (!unicode_is_surrogate(units[0]))
         return true;
-    if (!take(c, '\\') || !take_unit(c, &low) || !is_low_surrogate(low))
+    if (!take(c, '\\') || !take_unit(c, &units[1]))
         return false;
-    *character = 0x10000 + ((*character - HIGH_SURROGATE_FIRST) << 10) + (low - LOW_SURROGATE_FIRST);
-    return true;
-}
-
-/* How many bytes follow the first in UTF-8. */
-static unsigned continuation_bytes(uint32_t character)
-{
-    if (character < 0x80)
-        return 0;
-    if (character < 0x800)
-        return 1;
-    return character < 0x10000 ? 2 : 3;
-}
-
-static void put_utf8(struct json_line *c, uint32_t character)
-{
-    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
-    unsigned more = continuation_bytes(character);
-
-    *c->texts++ = (uint8_t)(lead[more] | character >> 6 * more);
-    for (; more > 0; more--)
-        *c->texts++ = (uint8_t)(0x80 | (character >> 6 * (more - 1) & 0x3f));
+    *character = unicode_join_surrogates(units);
+    return *character != 0;
 }
 
 /* Takes the characters that stand for themselves: up to a quotation mark, a backslash, a control
@@ -151,7 +115,7 @@ static bool take_string(struct json_line *c)
             break;
         if (!take_escape(c, &character))
             return false;
-        put_utf8(c, character);
+        c->texts += unicode_encode(character, c->texts);
     }
     c->in_string = !take(c, '"'); /* a control character, invalid UTF-8, or the end of the line */
     return !c->in_string;
@@ -299,71 +263,23 @@ bool json_line_parse(struct json_line *c, struct view line)
 
 /* ---- error messages for invalid lines ---- */
 
-#define UTF_16(mark, order)                                                                                            \
-    "it is UTF-16" mark ", as Windows writes it: convert it with iconv -f UTF-16" order " -t UTF-8 FILE"
-#define CSV_OF(codepage, encoding, delimiter)                                                                          \
-    "it looks like CSV" codepage ". Convert it to JSON Lines with: python3 -c 'import csv,json,sys,urllib.parse as "   \
-    "u;[print(json.dumps({\"key\":u.quote(k),\"value\":v}))for k,v in "                                                \
-    "filter(None,csv.reader(open(sys.argv[1],newline=\"\",encoding=\"" encoding "\"),delimiter=\"" delimiter           \
-    "\"))]' FILE"
-/* The errors for CSV with this delimiter: for a file in UTF-8, and for one that is not. */
-#define CSV(delimiter) CSV_OF("", "utf-8-sig", delimiter), CSV_OF(" in WINDOWS-1252, not UTF-8", "cp1252", delimiter)
-
-/* A line that has several of the delimiters is taken for the first. */
-static const struct {
-    const char *delimiter;
-    const char *fault_in_utf8, *fault_in_cp1252;
-} csv_forms[] = {
-    {"\t", CSV("\\t")},
-    {";", CSV(";")},
-    {",", CSV(",")},
-};
-
-#define PACKED(program, command) "it is compressed with " program ": unpack it with " command " FILE"
-#define TAR                      "it is a tar archive: unpack it with tar -xf FILE, and specify the extracted file"
-#define MARKUP                   "it is HTML or XML, perhaps the error page of a proxy: fetch it again with curl -f"
-#define AGE         "it is encrypted: decrypt it with age -d -i KEY FILE, and add | unzstd if its name has .zst"
 #define MARK(bytes) bytes, sizeof(bytes) - 1
 
-/* Formats that are known by the bytes at an offset. The first that fits counts. */
+/* The files of raftd and etcd, which are known by the bytes at an offset. */
 static const struct {
     size_t offset;
     const char *mark;
     size_t size;
     const char *fault;
 } documents[] = {
-    {257, MARK("ustar\0"), TAR},
-    {257, MARK("ustar  \0"), TAR},
-    {0, MARK("\x1f\x8b"), PACKED("gzip", "gunzip")},
-    {0, MARK("\x28\xb5\x2f\xfd"), PACKED("zstd", "unzstd")},
-    {0, MARK("\3757zXZ\0"), PACKED("xz", "unxz")},
-    {4, MARK("1AY&SY"), PACKED("bzip2", "bunzip2")},
-    {0, MARK("\x04\x22\x4d\x18"), PACKED("lz4", "unlz4")},
-    {0, MARK("7z\xbc\xaf\x27\x1c"), PACKED("7-Zip", "7z x")},
-    {0, MARK("PK\3\4"), "it is a ZIP archive or a workbook: unpack it with unzip FILE, or save the sheet as CSV"},
-    {0, MARK("Salted__"), "it is encrypted: decrypt it with openssl enc -d"},
-    {0, MARK("age-encryption.org/"), AGE},
-    {0, MARK("-----BEGIN AGE ENCRYPTED FILE"), AGE},
-    {0, MARK("-----BEGIN PGP MESSAGE"), "it is encrypted: decrypt it with gpg -d"},
-    {0, MARK("SQLite format 3\0"),
-     "it is an SQLite database: write its rows as lines {\"key\":\"K\",\"value\":\"V\"} for raftctl import"},
     {16, MARK("\xed\xda\x0c\xed"), JSON_LINE_ETCD},
     {16, MARK("\xde\xc0\xef\xbe"),
      "it is an LMDB file, as in a data directory: raftd verify and raftd recover take the whole directory, and raftctl "
      "backup makes a backup"},
     {0, MARK("RFDDUMP1"), "it is a backup: use raftctl restore or PUT /backup"},
-    {0, MARK("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"),
-     "it contains zeros instead of data, typical of a crash or an unfinished copy: fetch or copy it again"},
+    {0, MARK("age-encryption.org/"), /* as raftd-offsite uploads it */
+     "it is encrypted: decrypt it with age -d -i KEY FILE, and add | unzstd if its name has .zst"},
     {0, MARK("raftd: "), "it is a raftd error message: read it, and fetch the file again with curl -f"},
-    {0, MARK("<!"), MARKUP},
-    {0, MARK("<html"), MARKUP},
-    {0, MARK("<?xml"), MARKUP},
-    {0, MARK("\xff\xfeR\0F\0D\0"),
-     "it is a dump corrupted by PowerShell's > redirection: fetch it again with curl -o FILE"},
-    {0, MARK("\xff\xfe"), UTF_16("", "")},
-    {0, MARK("\xfe\xff"), UTF_16("", "")},
-    {0, MARK("{\0"), UTF_16(" without a byte-order mark", "LE")},
-    {0, MARK("\0{"), UTF_16(" without a byte-order mark", "BE")},
 };
 
 static bool has_at(struct view text, size_t offset, struct view mark)
@@ -384,33 +300,8 @@ static bool is_foreign(struct view text)
     return has(begin, "\"create_revision\"") || has(begin, "\"flags\"") || has(begin, "\"LockIndex\"");
 }
 
-/* Whether the text is UTF-8; its last character may be incomplete. */
-static bool is_utf8(struct view text)
-{
-    for (size_t length = text_utf8_length(text); length > 0; length = text_utf8_length(text))
-        text = view_of(text.data + length, text.size - length);
-    while (text.size > 0 && text.data[0] >= 0x80)
-        text = view_of(text.data + 1, text.size - 1);
-    return text.size == 0;
-}
-
-static const char *csv_fault(struct view line, struct view text)
-{
-    /* A file of random bytes may have a short first line, without a zero. */
-    if (memchr(text.data, '\0', MAX(line.size, MIN(text.size, JSON_LINE_SNIFFED_BYTES))) != NULL)
-        return "it is binary data in an unknown format: file FILE may identify it";
-    if (has(line, "\":"))
-        return NULL;
-    for (size_t i = 0; i < countof(csv_forms); i++) {
-        if (has(line, csv_forms[i].delimiter))
-            return is_utf8(text) ? csv_forms[i].fault_in_utf8 : csv_forms[i].fault_in_cp1252;
-    }
-    return NULL;
-}
-
 const char *json_line_document(const struct json_line *c, struct view text)
 {
-    struct view line = view_of(text.data, (size_t)(c->end - text.data));
     struct json_line first = {.at = text.data, .end = c->end};
 
     for (size_t i = 0; i < countof(documents); i++)
@@ -421,8 +312,6 @@ const char *json_line_document(const struct json_line *c, struct view text)
         return NULL;
     if (*first.at == '[')
         return is_foreign(text) ? JSON_LINE_FOREIGN : "it is a JSON array: jq -c '.[]' FILE converts it to JSON Lines";
-    if (*first.at != '{')
-        return csv_fault(line, text);
     if (c->after_object && c->at < c->end && *c->at == '{')
         return "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE; if the "
                "file lacks them, jq -c . FILE adds them";
@@ -444,10 +333,10 @@ const char *json_line_error(const struct json_line *c)
     if (c->at == c->end)
         return "the object does not end in its line: jq -c . FILE writes one object per line";
     if (!c->in_string)
-        return "it is not a JSON object such as {\"key\":\"K\",\"value\":\"V\"}";
+        return "it is not a JSON object in UTF-8, such as {\"key\":\"K\",\"value\":\"V\"}";
     if (*c->at < 0x20)
         return "a string contains a control character, which must be escaped, as in \\t or \\u0009";
     if (*c->at < 0x80)
         return "a string contains an invalid escape: write a backslash as \\\\";
-    return "it is not UTF-8: convert it with iconv -f CODEPAGE -t UTF-8 FILE; Western Windows systems use WINDOWS-1252";
+    return "it is not UTF-8 text: save the file as UTF-8";
 }

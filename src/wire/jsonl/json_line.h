@@ -55,7 +55,8 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 #define JSON_LINE_ETCD "it is an etcd snapshot: raftctl restore and PUT /backup replace all keys with its contents"
 
 /* These functions return a message for a rejected line. json_line_document names the format of the
- * whole file, if that is another known format, and otherwise returns NULL. The argument `text`
+ * whole file, if raftd or raftctl can read it in
+ * another way, and otherwise returns NULL. The argument `text`
  * holds the line and any input that was read after it. json_line_error describes the error in the
  * line itself. */
 const char *json_line_document(const struct json_line *c, struct view text);

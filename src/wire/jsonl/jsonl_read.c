@@ -7,6 +7,7 @@
 #include "base/checksum.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "wire/base64.h"
 #include "wire/entry.h"
 #include "wire/jsonl/json_line.h"
@@ -15,7 +16,9 @@
 #include "wire/old/old_lease.h"
 
 #define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
-#define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is truncated, so fetch it again"
+#define NO_BACKUP                                                                                                      \
+    "it is not a backup of raftd or a snapshot of etcd: if it is compressed or encrypted, unpack or decrypt it first"
+#define CUT_OFF "it ends before the last line of a backup, {\"count\":..}: the file is truncated, so fetch it again"
 #define KEY_ORDER                                                                                                      \
     "the key is not greater than the one before it: keys must be in ascending byte order, before all leases"
 #define LEASE_ORDER                                                                                                    \
@@ -74,10 +77,7 @@ static bool is_blank(uint8_t byte)
 /* Removes what editors add to a line: a byte-order mark, a carriage return, blanks. */
 static struct view trim(struct view line)
 {
-    const size_t mark_size = strlen(TEXT_BYTE_ORDER_MARK);
-
-    if (line.size >= mark_size && memcmp(line.data, TEXT_BYTE_ORDER_MARK, mark_size) == 0)
-        line = view_of(line.data + mark_size, line.size - mark_size);
+    line = unicode_without_mark(line);
     while (line.size > 0 && is_blank(line.data[line.size - 1]))
         line.size--;
     return line;
@@ -142,8 +142,8 @@ static bool fail_to_parse(const struct line *l, const struct json_line *json)
     other_format = json_line_document(json, line_and_rest(l));
     if (other_format != NULL)
         return fail(l, other_format);
-    if (l->is_too_long && is_in_place_of_header(l))
-        return fail(l, NO_HEADER);
+    if (is_in_place_of_header(l) && (l->is_too_long || !view_starts_with(l->trimmed, view_of_text("{"))))
+        return fail(l, NO_BACKUP);
     if (l->is_too_long)
         return reader_fail(l->r, ERR_TOO_LONG, "it is too long");
     return fail(l, json_line_error(json));

@@ -141,12 +141,17 @@ check "a byte-order mark, CRLF, empty lines and a missing last newline are accep
 restore "$dir/edited" "$dir/node.7"
 equals "to a restore, too" 0 $?
 rm -rf "$dir/node.7"
+iconv -f UTF-8 -t UTF-16 "$dir/all.ndjson" >"$dir/edited"
+check "UTF-16 with a byte-order mark is accepted" verify "$dir/edited"
+iconv -f ISO-8859-1 -t UTF-16 "$dir/all.dump" >"$dir/edited"
+verify "$dir/edited"
+matches "but not for a dump" 'corrupted by PowerShell' "$(cat "$dir/verify.out")"
 for file in all.dump all.ndjson; do
     gzip -c "$dir/$file" >"$dir/edited"
     verify "$dir/edited"
-    matches "$file in gzip is refused with a hint" 'edited: line 1: .*gunzip' "$(cat "$dir/verify.out")"
+    matches "$file in gzip is refused with a hint" 'edited: line 1: .*not a backup.*compressed' "$(cat "$dir/verify.out")"
     restore - "$dir/node.7" <"$dir/edited"
-    matches "and not restored" 'the standard input: line 1: .*gunzip' "$(cat "$dir/restore.out")"
+    matches "and not restored" 'the standard input: line 1: .*not a backup.*compressed' "$(cat "$dir/restore.out")"
 done
 
 # ---- a restore that is killed ----

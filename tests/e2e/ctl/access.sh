@@ -23,7 +23,9 @@ for option in -token-file -ca; do
     gives 74 'Is a directory' ls $option .
 done
 iconv -t UTF-16 web.token >wide.token
-gives 64 UTF-16 ls -token-file wide.token
+iconv -t UTF-16LE web.token >unmarked.token
+gives 64 'not UTF-8 text' ls -token-file unmarked.token
+equals "a token file may be UTF-16" "$(ctl whoami -token-file web.token)" "$(ctl whoami -token-file wide.token)"
 for text in '' "${token}0" "${token:1}" "sha256:$token"; do
     printf %s "$text" >wrong.token
     gives 64 'does not begin with a token' ls -token-file wrong.token

@@ -60,9 +60,9 @@ matches "a terminal gets no backup" 'standard output is a terminal' "$(on_termin
 said=$(ctl backup - 2>&1 >/dev/full)
 equals "a full disk behind the pipe is an error" "74 raftctl: standard output: No space left on device" "$? $said"
 gzip -k piped.dump
-gives 2 'compressed with gzip: unpack it with gunzip' restore piped.dump.gz
+gives 2 'not a backup.*compressed' restore piped.dump.gz
 printf -- '-----BEGIN AGE ENCRYPTED FILE-----\nYWdl\n' >armoured
-matches "raftd restore names an encrypted file" 'decrypt it with age -d' "$("$raftd" restore armoured node.2 2>&1)"
+matches "raftd restore suggests to decrypt a file" 'not a backup.*decrypt it' "$("$raftd" restore armoured node.2 2>&1)"
 
 # This server sends the backup with one wrong bit.
 flip_bit piped.dump 1000000

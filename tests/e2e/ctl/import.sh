@@ -136,10 +136,7 @@ matches "a default that hides nothing gets no warning" '^Done' "$said"
 printf '%s\n' 'ports = [' '  80,' ']' '[db] # main' 'Host = "a"' 'version = 1.10' >app.toml
 printf '%s\n' "; it's a comment" 'top = 5%' '[db]' 'Host = a' 'flag' >app.ini
 for format in toml ini; do
-    refuses env '[12]' "looks like ${format^^}.*raftd-recipes.*-format json" <app.$format
-    equals "${format^^} gets one message" 1 "$(wc -l <<<"$said")"
-    head -3 app.$format | grep -v db >flat.$format
-    gives 2 "looks like ${format^^}" import -all -format env flat.$format
+    gives 2 'expected NAME=VALUE' import -all -format env app.$format
 done
 echo 'A="x"' | tee valid.toml >valid.properties
 for file in valid.*; do
@@ -158,7 +155,6 @@ a="\"x\" # ${y:z}"|# comment \\\n! comment\na="x" # ${y:z}
 a="1,#2" b="\\" c="3" d="4"|a=1,\\\n   #2\nb=\\\\\nc=3\\\n\nd=4\\
 a%20%3D%3A=" \t\nq"|a\\ \\=\\:=\\ \\t\\n\\q
 a="é😀é"|a=\\u00\\\n  E9\\ud83d\\ude00é
-a="é"|a=\xe9
 a="1" b="2"|#---\na=1\n# title\n#---\n\n #---\n\n#----\nb=2\n#---
 a="3"|a=1\na=2\na=3
 END
@@ -168,7 +164,7 @@ refuses_each properties <<'END'
 1|surrogate pair|a=hunter2\\ud83d
 1|name is empty|=hunter2
 2|not UTF-8|a=é\nb=\xe9
-1|not UTF-8|a=\x80
+1|not UTF-8|a=\xe9
 3|second Spring document.*-document|a=1\n#---\na=2
 END
 as_admin gives 0 $'^b\nThis would' import -all -format properties -document 2 -dry-run - <<<$'a=1\n#---\nb=2\n!---\nc=3'

@@ -65,7 +65,7 @@ cp -r raftd-cluster shown
 gives 0 Wrote init offsite -dir shown far:raftd -rclone-config <(rclone --config ../far.conf config show)
 equals "the advised command keeps the password" "$(<../far.conf)" "$(<shown/alpha/rclone.conf)"
 rm -r shown
-keeps_files 74 'not UTF-16' s3:backups -rclone-config <(iconv -t UTF-16 given.conf)
+keeps_files 74 'not UTF-8 text' s3:backups -rclone-config <(printf '[s3]\ntype = \xe9\n')
 keeps_files 64 'not a loopback address' "${s3[@]}" -archiver localhost
 keeps_files 64 'specify a host name' "${s3[@]}" -archiver 'a;b'
 matches "it says how to install age" 'apt-get install age' "$(PATH=/none "$raftctl" init offsite "${s3[@]}" 2>&1)"

@@ -162,7 +162,7 @@ chmod 640 raftd-cluster/alpha/users
 sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' raftd-cluster/{servers,aliases,ca.key,ca.pem}
 refuses 74 'lists old with different permissions' client old write
 gives 0 'Wrote raftd-cluster/web' init client web read:a,write:b -ttl 30d
-equals "the user has a line of its own" "$(<users)"$'\nweb read:a,write:b' "$(<raftd-cluster/gamma/users)"
+equals "the user has a line of its own" "$(tail -c +4 users)"$'\nweb read:a,write:b' "$(<raftd-cluster/gamma/users)"
 equals "the file keeps its mode" 640 "$(stat -c %a raftd-cluster/alpha/users)"
 check "and the old one is kept" cmp users raftd-cluster/replaced/*/gamma/users
 check "the certificate has the time of -ttl" lasts_days web 30
@@ -225,8 +225,8 @@ check "the directory is kept" test -f raftd-cluster/replaced/*/gamma/secret
 gives 0 Wrote init add gamma
 gives 0 '"expires":null' init remove gamma -json
 
-iconv -t UTF-16 users >raftd-cluster/beta/users
-refuses 74 'save it as UTF-8' client late read
+tail -c +4 users | iconv -t UTF-16LE >raftd-cluster/beta/users
+refuses 74 'save the file as UTF-8' client late read
 
 # ---- added options, in a directory whose name needs quotes ----
 

@@ -61,7 +61,14 @@ gives 0 '^\{"keys":3\}$' import - -json < <(printf '\xef\xbb\xbf' && sed 's/$/\r
 printf '{"key":"early","value":"1"}\n\n{"key":"late"}\n' >wrong.jsonl
 gives 2 'nothing was written: wrong.jsonl, line 3: ' import wrong.jsonl
 gives 1 'no such key' get early
-gives 2 'UTF-16.*iconv' import <(iconv -t UTF-16 app.jsonl)
+gives 0 '^Imported 3 keys.$' import <(iconv -t UTF-16 app.jsonl)
+gives 2 'line 4: it is not UTF-8 text' import <(iconv -t UTF-16 app.jsonl && printf x)
+# The value spans several pieces of the reader, and the first ends within a surrogate pair.
+wide=$(printf 'x😀%.0s' {1..12000})
+printf '{"key":"wide","value":"%s"}\n' "$wide" | iconv -f UTF-8 -t UTF-16 >wide.jsonl
+gives 0 '^Imported 1 key.$' import wide.jsonl
+check "UTF-16 is imported as UTF-8" cmp <(printf %s "$wide") <(ctl get wide)
+gives 0 '' del wide
 gives 1 'standard input has no keys' import -
 gives 74 'No such file' import none.jsonl
 gives 74 'Is a directory' import .
@@ -71,11 +78,11 @@ endless() {
     (ulimit -f 2000 && { [ -n "$sanitized" ] || ulimit -d 100000; } && $1 | ctl "${@:2}" - 2>&1)
 }
 for verb in import restore; do
-    matches "$verb refuses an endless pipe at its first line" 'line 1: it is not a JSON object' "$(endless yes $verb)"
-    matches "and one of zeros" 'line 1: it contains zeros' "$(endless 'cat /dev/zero' $verb)"
-    gives 2 'line 1: it is a tar archive' $verb <(tar -c app.jsonl)
+    matches "$verb refuses an endless pipe at its first line" 'line 1: it is not a (JSON object|backup)' "$(endless yes $verb)"
+    matches "and one of zeros" 'line 1: it is not a (JSON object|backup)' "$(endless 'cat /dev/zero' $verb)"
+    gives 2 'line 1: it is not a (JSON object|backup)' $verb <(tar -c app.jsonl)
 done
-matches "or at a later line" 'line 4: it contains zeros' "$(endless 'cat app.jsonl /dev/zero' import)"
+matches "or at a later line" 'line 4: it is not a JSON object' "$(endless 'cat app.jsonl /dev/zero' import)"
 
 # These 9 MB are sent in three parts.
 awk 'BEGIN { for (i = 0; i < 9000; i++) printf "{\"key\":\"big/%05d\",\"value\":\"%01000d\"}\n\n", i, i }' >big.jsonl
@@ -97,7 +104,7 @@ for file in all.dump all.jsonl; do
     gives 2 'nothing was changed: standard input, ' restore - -yes < <(head -c 100000 $file)
 done
 gives 2 'truncated, so fetch it again' restore - -yes < <(head -c 100000 all.dump)
-gives 2 'it is binary data' import - < <(printf '\xe9,\x81\n\0')
+gives 2 'it is not a JSON object' import - < <(printf '\xe9,\x81\n\0')
 gives 2 'raftctl import' restore app.jsonl -yes
 ctl put later 1
 gives 3 "keys with the backup's 9004 keys.*cannot be undone.*-yes" restore all.dump

@@ -43,20 +43,26 @@ done
 RAFTCTL_USER=root RAFTCTL_PASSWORD_FILE=plain gives 0 '^3$' get a
 printf '%s' "$password" >bare
 printf '\xef\xbb\xbf%s\r\nsecond line\r\n' "$password" >windows
-for file in bare windows; do
+iconv -t UTF-16BE windows >wide
+for file in bare windows wide; do
     with wrong gives 0 '^3$' get a --user=root -password-file $file
 done
 RAFTCTL_PASSWORD_FILE=none with "$password" gives 0 '^3$' -user root get a
 gives 0 '^$' -user root -password-file /dev/stdin put piped < <(printf '%s\nvalue' "$password")
 with "$password" gives 0 '^value$' -user root get piped
+gives 0 '^$' -user root -password-file /dev/stdin put piped < <(iconv -t UTF-16 <<<"$password" && printf other)
+with "$password" gives 0 '^other$' -user root get piped
 with "$password" gives 0 '("ready":true.*){3}' -user root status -json
 
 for name in root nobody; do
     with hunter2 gives 2 '^raftctl: authentication failed: the user name or the password is wrong$' -user $name get a
 done
-printf '\xff\xfep\0w\0' >wide
+printf 'p\0w\0' >unmarked
+printf 'hunter2\xe9\n' >code-page
 printf '\n%s\n' "$password" >blank
-gives 64 UTF-16 -user root -password-file wide get a
+for file in unmarked code-page; do
+    gives 64 'not UTF-8 text' -user root -password-file $file get a
+done
 gives 64 'is empty' -user root -password-file blank get a
 gives 64 'too long' -user root -password-file <(printf '%02000d' 0) get a
 gives 74 'Is a directory' -user root -password-file . get a

@@ -124,6 +124,12 @@ gives 0 '^1$' get b -cert app.crt -key app.key
 gives 2 'not valid for client authentication' ls -cert web-server.crt -key web-server.key
 cat chained.crt chained.key >both.pem
 RAFTCTL_CERT=both.pem gives 0 '' put c 1
+for file in ca.crt chained.crt chained.key cert.pem; do
+    iconv -t UTF-16 $file >wide.$file
+done
+gives 0 '^1$' get b -ca wide.ca.crt -cert wide.chained.crt -key wide.chained.key
+check "raftd reads PEM in UTF-16, too" "$raftd" -check -port "$(port 9)" -peer-port "$(peer_port 9)" \
+    -tls-cert wide.cert.pem -tls-ca wide.ca.crt -tls-client-ca wide.ca.crt node.9
 RAFTCTL_CERT=app.crt RAFTCTL_KEY=app.key gives 0 '"can_lose":1' status -json
 gives 0 'user=root' history odd -cert both.pem
 check "with no control character" test "${said//$'\e'/}" = "$said"

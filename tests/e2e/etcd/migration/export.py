@@ -267,7 +267,7 @@ def a_users_file_keeps_etcd_closed():
         failure(client.range, key=b"a")
         same(login("old", "old"), None)
     assert re.search("-users FILE.*-root-password", shell("raftd convert snapshot.db new.db"), re.S)
-    for wrong in b"", b"one\ntwo\n", "root".encode("utf-16"), b"x" * 73:
+    for wrong in b"", b"one\ntwo\n", b"x" * 73:
         (HOME / "password").write_bytes(wrong)
         assert "one line" in shell("raftd convert -root-password password snapshot.db new.db", check=False)
     (HOME / "password").write_bytes(b"\xef\xbb\xbfroot\r\n")

@@ -89,20 +89,20 @@ stop 2
 matches "also for verify" "$keys keys.*status 0\$" "$(gunzip -c full.gz | said verify -)"
 
 # ---- what is refused ----
-refused gzip full.gz gunzip
+refused gzip full.gz 'not a backup.*compressed'
 tar -cf empty.tar empty
-refused tar empty.tar 'tar -xf'
+refused tar empty.tar 'not a backup.*unpack'
 truncate -s 1G zeros
 (
     [ -n "$sanitized" ] || ulimit -d 100000
     said verify zeros
     said restore - refused < <(cat zeros)
 ) >zeros.out
-equals "zeros are named, in little memory" 2 "$(grep -c 'line 1: it contains zeros' zeros.out)"
+equals "zeros are refused, in little memory" 2 "$(grep -c 'line 1: it is not a backup' zeros.out)"
 mkfifo open-pipe
 exec {pipe}<>open-pipe
 echo 'the first line is not all that comes' >&$pipe
-matches "a pipe is refused before it ends" 'line 1: it is not a JSON object.*status 1$' "$(said verify open-pipe)"
+matches "a pipe is refused before it ends" 'line 1: it is not a backup.*status 1$' "$(said verify open-pipe)"
 exec {pipe}>&-
 matches "a pipe that goes on after the snapshot is not copied for ever" 'the input continues far beyond.*status 1$' \
     "$(ulimit -f 100000 && cat empty /dev/zero | said verify -)"
