@@ -19,5 +19,11 @@ ban() {
 }
 
 ban '\biconv(_open)?\([^3]' 'unicode_convert (base/unicode.h)' base/unicode.c
+ban '\\x[eE][fF]\\x[bB][bB]|\\357\\273|\\x[fF][fF]\\x[fF][eE]|\\x[fF][eE]\\x[fF][fF]|0x[fF][eE][fF][fF]\b|BYTE_ORDER_MARK' \
+    'text_file_decode (base/text_file.h), or unicode_take_mark' base/unicode.c
+ban '0x[dD][8cC]00u?\b|0xc0, 0xe0' 'unicode_encode and unicode_join_surrogates (base/unicode.h)' base/unicode.c
+ban '8859|[Ll]atin-?1|(cp|WINDOWS-)125[0-9]' 'text_file_decode (base/text_file.h), which guesses no encoding'
+ban '\b(getline|fscanf)\(' 'text_file_load (base/text_file.h)' api/monitoring/metrics.c store/lmdb/env_open.c
+ban '\bSSL_(CTX_)?(use|load)_\w+_file\(|\bPEM_read_[A-Z]|\bBIO_new_file\(' 'pem_load (base/pem.h)'
 
 exit $status
