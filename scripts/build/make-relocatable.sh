@@ -24,6 +24,7 @@ mv root/usr/share/common-licenses licences
 multiarch=$(basename "$(find root -name libc.so.6 -printf %h)") # such as x86_64-linux-gnu
 
 # glibc must match the system's dynamic linker and name service modules, so it is left out.
+# So is iconv's module for UTF-16, which uses private symbols of the glibc that it belongs to.
 glibc_files=$(dpkg-query --listfiles "libc6:$(dpkg --print-architecture)" | sed 's|.*/||')
 while IFS= read -r library; do
     grep -qxF "${library##*/}" <<<"$glibc_files" || mv "$library" lib
@@ -59,6 +60,7 @@ raftd: a replicated key-value server
 
 These programs run from any directory, without root. They need Linux with glibc $glibc or later, and
 libcrypt.so.1. On a system without that library, raftd uses a copy that needs glibc $glibc_with_fallback.
+To read files in UTF-16, they use the system's gconv/UTF-16.so, which is a part of glibc.
 
     export PATH="\$PWD/bin:\$PATH"
     man raftd-tutorial

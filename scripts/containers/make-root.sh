@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Collects the files of the container image on a Debian system, as root: the programs, their
-# libraries, the public CA certificates, the time zones, the user raftd and its directories.
+# libraries, iconv's module for UTF-16, the public CA certificates, the time zones, the user raftd
+# and its directories.
 #
 #   make-root.sh [-programs-only] DIRECTORY PROGRAM...
 #
@@ -55,5 +56,8 @@ echo "raftd:x:$id:" >"$root/etc/group"
 echo "hosts: files dns" >"$root/etc/nsswitch.conf"
 ln -s ../../bin/raftd "$root/usr/local/bin/etcd"
 ln -s $ca_file "$root/usr/lib/ssl/cert.pem"
+# iconv(3) loads its module for UTF-16 from the directory that glibc was built with.
+gconv=$(dpkg-query --listfiles "libc6:$(dpkg --print-architecture)" | grep '/gconv$')
+cp --parents "$gconv"/{gconv-modules,UTF-16.so} "$root"
 tar -C / -c --exclude={right,posix,localtime} usr/share/zoneinfo | tar -C "$root" -x
 cp --dereference --parents $ca_file /etc/os-release "$root"

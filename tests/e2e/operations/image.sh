@@ -63,6 +63,8 @@ inside "${command[@]}" >node.1.log 2>&1 </dev/null &
 eventually "and succeeds with one" 30 inside "${health[@]}"
 check "raftctl writes" inside raftctl put colour blue
 check "and the member has the key" test_value 1 colour blue
+iconv -t UTF-16 <<<shade=dark >data/wide.env
+check "raftctl reads UTF-16" inside raftctl import -all -format env /var/lib/raftd/wide.env
 pid=$(ss -Hltnp "sport = $(port 1)" | grep -oP 'pid=\K[0-9]+' | head -n 1)
 equals "the member does not run as root" 4001 "$(stat -c %u "/proc/$pid")"
 kill -TERM "$pid"
