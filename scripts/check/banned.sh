@@ -25,5 +25,10 @@ ban '0x[dD][8cC]00u?\b|0xc0, 0xe0' 'unicode_encode and unicode_join_surrogates (
 ban '8859|[Ll]atin-?1|(cp|WINDOWS-)125[0-9]' 'text_file_decode (base/text_file.h), which guesses no encoding'
 ban '\b(getline|fscanf)\(' 'text_file_load (base/text_file.h)' api/monitoring/metrics.c store/lmdb/env_open.c
 ban '\bSSL_(CTX_)?(use|load)_\w+_file\(|\bPEM_read_[A-Z]|\bBIO_new_file\(' 'pem_load (base/pem.h)'
+ban 'text_copy\((digits|number),' 'text_digits (base/text.h), which takes a view' net/secret.c
+ban '\bEVP_(De|En)code' 'wire/base64.h' wire/base64.c auth/credentials.c
+ban '"(passwd|passphrase|apikey|credential)"' 'the patterns in console/secrets.js, through ctl/key_sets/sensitive.h'
+ban '"RCLONE_CONFIG_' 'raftd-offsite destination (base/upload_destination.h)'
+ban 'CURLOPT_HEADERFUNCTION' 'curl_easy_header'
 
 exit $status
