@@ -238,17 +238,21 @@ static void expect_users(struct change_stream *s, uint64_t state)
     s->users.last = state;
 }
 
-/* Members of 0.9.0 send no steps, so each change that they announce is a gap. */
+/* Members of 0.9.0 send no steps, so each change that they announce is a gap. So is the loss of the
+ * admin permission, after which a base backup has no users. */
 static void take_users(struct change_stream *s, const struct json_line_field *fields)
 {
     bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     struct auth_step step;
     uint64_t revision = 0;
+    const bool expects_users = !s->has_begun || s->writer.auth_state != 0;
 
     s->writer.auth_state = 0;
     if (!json_line_number(&fields[AUTH_STATE], &s->writer.auth_state)) {
         if (json_line_number(&fields[AUTH_REVISION], &revision))
             expect_users(s, auth_version(revision, view_equal(fields[AUTH_ENABLED].text, view_of_text("true"))));
+        else if (expects_users)
+            expect_users(s, auth_state_of(&(struct auth_metadata){}));
         return;
     }
     if (!auth_step_parse(fields[AUTH_CHANGE].text, &buffer, &step)) {

@@ -25,6 +25,7 @@
 #include "ctl/rebuild/moment_time.h"
 #include "ctl/rebuild/proof_results.h"
 #include "ctl/rebuild/rebuild.h"
+#include "ctl/rebuild/users_gap.h"
 
 static struct moment moment_of(const struct arguments *args)
 {
@@ -123,6 +124,13 @@ static void print_needed_files(const struct catalogue *c, const struct moment_ch
 
 enum attempt { ATTEMPT_SAVED, ATTEMPT_FOUND_CORRUPTION, ATTEMPT_IMPOSSIBLE };
 
+static void object_to_users(const struct archive_name *base)
+{
+    consent_object("the archive has not recorded the users of that moment, so a removed user or a former password "
+                   "could return: add -keys-only, or choose its base with -revision %" PRIu64,
+                   base->last.revision);
+}
+
 static void object_to_leases(const struct arguments *args, uint64_t count)
 {
     consent_object_unless_forced(args, PROBLEM_INCOMPLETE,
@@ -143,8 +151,7 @@ static enum attempt write_backup(struct catalogue *c, struct rebuild_plan plan, 
     case REBUILD_CORRUPT:
         return ATTEMPT_FOUND_CORRUPTION;
     case REBUILD_LACKS_USERS:
-        consent_object("the archive has not recorded the users of that moment, so a removed user or a former "
-                       "password could return: choose the revision of a base, or add -keys-only");
+        object_to_users(&c->entries[plan.base].name);
         break;
     case REBUILD_LACKS_LEASES:
         object_to_leases(args, out->guessed_leases);
@@ -175,6 +182,8 @@ static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choi
         plan = moment_plan(c, choice->period, limit);
         plan.time_ms = wanted.value;
     }
+    if (wanted.kind == MOMENT_REVISION && !args->keys_only && !users_gap_choose_base(c, choice->period, &plan))
+        object_to_users(&c->entries[plan.base].name);
     if (proof_results_warn(c, plan))
         consent_object_unless_forced(args, PROBLEM_UNVERIFIED, "choose a moment that -verify lists as proven");
     consent_exit_if_objected();

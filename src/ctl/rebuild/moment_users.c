@@ -139,7 +139,8 @@ static size_t find_later_base(const struct search *s, size_t base)
     for (size_t i = base + 1; i < c->count; i++) {
         const struct catalogue_entry *e = &c->entries[i];
 
-        if (e->name.kind == ARCHIVE_BASE && is_usable(s, e) && is_past_moment(s, e->name.last))
+        if (e->name.kind == ARCHIVE_BASE && archive_name_shares_series(&e->name, s->base) &&
+            is_past_moment(s, e->name.last))
             return i;
     }
     return c->count;
@@ -187,10 +188,15 @@ struct moment_users moment_users_find(struct catalogue *c, struct rebuild_plan p
     read_files(&s, later_base);
     bytes_clear(&s.text);
 
-    const struct users_gap gap = {
-        .plan = plan, .auth = s.users.auth, .known = s.users.index, .last = s.last_index, .later_base = later_base};
+    const struct users_gap gap = {.plan = plan,
+                                  .auth = s.users.auth,
+                                  .known = s.users.index,
+                                  .last = s.last_index,
+                                  .later_base = later_base,
+                                  .is_silent = is_silent_about_users(&s, base, later_base),
+                                  .is_open = !auth_mode_needs_credentials(dump_auth_mode(base))};
     if (!s.users.is_certain)
-        s.users.is_certain = is_silent_about_users(&s, base, later_base) || users_gap_has_no_change(c, gap);
+        s.users.is_certain = users_gap_has_no_change(c, gap);
     return s.users;
 }
 

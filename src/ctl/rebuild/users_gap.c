@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "ctl/rebuild/base_file.h"
 #include "ctl/rebuild/change_walk.h"
+#include "ctl/rebuild/proof.h"
 #include "wire/auth/auth_step.h"
 
 /* ---- the entries that have changed keys ---- */
@@ -19,6 +20,8 @@ static bool narrow(void *users_gap, const struct change_line *change, const stru
         gap->last = revision - 1;
         return false;
     }
+    if (gap->is_open && change->user.size > 0)
+        gap->is_silent = false;
     if (revision == gap->known + 1)
         gap->known = revision;
     return true;
@@ -89,15 +92,56 @@ bool users_gap_has_no_change(struct catalogue *c, struct users_gap gap)
 {
     struct base_file later;
 
+    if (gap.is_silent && !gap.is_open)
+        return true;
     if (!narrow_by_changes(c, &gap))
         return false;
-    if (gap.known >= gap.last)
+    if (gap.is_silent || gap.known >= gap.last)
         return true;
-    if (gap.later_base == c->count)
+    if (gap.later_base == c->count || c->entries[gap.later_base].health == FILE_UNUSABLE)
         return false;
     base_file_open(&later, c, gap.later_base);
 
     const bool has_no_change = has_all_changes_later(later.in, &gap) && later.in->err == 0;
     base_file_close(&later);
     return has_no_change;
+}
+
+/* ---- a revision within a base backup ---- */
+
+/* Returns 0 for a corrupt file, whose error the rebuild reports. */
+static uint64_t read_state(struct catalogue *c, size_t entry)
+{
+    struct base_file b;
+
+    base_file_open(&b, c, entry);
+
+    const uint64_t state = b.in->err == 0 ? auth_state_of(&b.in->header.metadata.auth) : 0;
+    base_file_close(&b);
+    return state;
+}
+
+/* A later removal leaves no trace, and admits nobody. */
+static bool shows_change_after(struct catalogue *c, struct rebuild_plan plan)
+{
+    struct base_file b;
+
+    base_file_open(&b, c, plan.base);
+
+    const struct auth_metadata *auth = &b.in->header.metadata.auth;
+    const bool was_just_disabled = !auth->is_on && auth->revision != 0 && auth->disabled_revision == auth->revision;
+    const bool has_change = was_just_disabled || count_entries_after(b.in, plan.revision) > 0;
+    base_file_close(&b);
+    return has_change;
+}
+
+bool users_gap_choose_base(struct catalogue *c, const struct period *p, struct rebuild_plan *plan)
+{
+    size_t earlier = plan->base;
+
+    while (c->entries[earlier].name.last.revision > plan->revision && earlier > p->first_base)
+        CHECK(proof_find_previous(c, earlier, &earlier));
+    if (earlier != plan->base && read_state(c, earlier) != read_state(c, plan->base))
+        plan->base = earlier;
+    return c->entries[earlier].name.last.revision <= plan->revision || !shows_change_after(c, *plan);
 }

@@ -268,7 +268,7 @@ check "and no backup is written" test ! -e doubtful.dump
 gives 0 'may be wrong.*saved' backup -archive "$archive" -revision $((disproved - 1)) doubtful.dump -force=unverified
 for sound in "$proven" "$disproved" "$(applied_of 1)"; do
     lacks "revision $sound needs no disproved change" disproved \
-        stderr_of ctl backup -archive "$archive" -revision "$sound" sound.dump
+        stderr_of ctl backup -archive "$archive" -revision "$sound" -keys-only sound.dump
 done
 
 # ---- a corrupt newest base ----

@@ -60,6 +60,8 @@ gateway auth/role/delete '{"role":"team"}'
 mapfile -t prefixes < <(printf "read:%0100d/\n" {1..60})
 check "a user is too large for one checkpoint" ctl user add large "${prefixes[@]}" -out large.token
 moment large
+ctl user add intruder admin -out intruder.token 2>/dev/null
+is_archived
 end_archiver TERM
 start_archiver -token-file ops.token
 eventually "a new archiver takes a base after changes of users" 10 has_bases 2
@@ -80,7 +82,7 @@ for name in "${!times[@]}"; do
 done
 gives 0 saved backup -archive "$archive" -keys-only keys.dump
 ctl backup -archive "$archive" rebuilt.dump >/dev/null
-matches "a rebuilt backup restores its users" '5 users.*authentication is enabled' "$("$raftd" restore rebuilt.dump restored 2>&1)"
+matches "a rebuilt backup restores its users" '6 users.*authentication is enabled' "$("$raftd" restore rebuilt.dump restored 2>&1)"
 matches "one with only keys reaches no open cluster" 'ignore-backup-auth' "$("$raftd" restore keys.dump open 2>&1)"
 
 matches "an administrator's watch has the changes on request" '"auth_change"' \
@@ -147,4 +149,37 @@ is_archived
 check "the moment before the user is rebuilt" rebuilds without -revision "${revisions[without]}"
 gives 2 'has not recorded the users' backup -archive "$archive" -revision "${revisions[with]}" none.dump
 end_archiver TERM
+
+# ---- an archiver loses the admin permission ----
+
+archive=$dir/demoted
+ctl user grant intruder read >/dev/null
+start_archiver -token-file intruder.token
+eventually "another archive has a base" 10 has_bases 1
+gives 2 'has not recorded the users.*its base with -revision' \
+    backup -archive "$archive" -revision "${revisions[beyond]}" none.dump
+check "its user is demoted" ctl user revoke intruder admin
+eventually "the archiver says so" 10 archiver_said 'the base contains only keys'
+end_archiver TERM
+
+# ---- an archive of an earlier release does not show that authentication was enabled ----
+
+archive=$dir/silent
+lose_disk 1
+unset RAFTCTL_TOKEN_FILE
+start 1
+eventually "a new cluster is ready" 10 ctl ready
+start_archiver
+eventually "its archive has a base" 10 has_bases 1
+ctl user add root admin -out root.token 2>/dev/null
+ctl user add watcher read -out watcher.token 2>/dev/null
+end_archiver TERM
+rm "$archive"/*.jsonl
+export RAFTCTL_TOKEN_FILE=root.token
+ctl auth enable -yes 2>/dev/null
+ctl put secret 1
+start_archiver -token-file watcher.token # which records no users either
+is_archived
+end_archiver TERM
+gives 2 'has not recorded the users' backup -archive "$archive" none.dump
 finish
