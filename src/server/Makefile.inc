@@ -24,6 +24,8 @@ libserver_a_SOURCES = \
 	src/server/receiver.c \
 	src/server/replay.c \
 	src/server/replay.h \
+	src/server/service/call.h \
+	src/server/service/call_result.c \
 	src/server/service/condition.c \
 	src/server/service/condition.h \
 	src/server/service/growth.c \

@@ -457,7 +457,7 @@ static void renewal_ends(struct world *w, const struct client *c, struct machine
         check_renewal(w, key, p->renews.revision, p->sent);
 }
 
-/* As service_calls.c: the thread has read the key without the lock, and takes that afterwards. */
+/* As call_result.c: the thread has read the key without the lock, and takes that afterwards. */
 static void renew(struct world *w, const struct client *c, struct machine *m, struct pending *p)
 {
     unsigned key = w->ops[p->op].key;

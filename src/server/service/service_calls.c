@@ -3,12 +3,11 @@
  * A call makes tries. Each try is a struct request (state/request.h), which ends when its entry is
  * applied or its read may be served. A try that fails for want of a leader or of space is repeated
  * after a pause. A wait for a change sleeps between two reads. The try of a renewal is a read, and
- * for a long time a write after it (state/countdowns.h).
+ * for a long time a write after it (state/countdowns.h). call_result.c makes the result of a try.
  *
  * The event loop has many calls open; service_write and service_get make one each and wait for it.
  * All of them share batches. */
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -16,68 +15,14 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/failpoint.h"
+#include "server/service/call.h"
 #include "server/service/limits.h"
 #include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
-#include "store/kv/kv_store.h"
 #include "wire/txn.h"
 
 #define LEADERLESS_PAUSE_US (1000u * SERVICE_LEADERLESS_PAUSE_MS)
-
-enum call_kind {
-    CALL_WRITE,
-    CALL_RENEW,
-    CALL_GET, /* also a wait for a change */
-    CALL_BARRIER,
-    CALL_SCAN_BARRIER
-};
-
-enum call_phase {
-    CALL_TRYING, /* or it is not open */
-    CALL_PAUSED, /* between two tries */
-    CALL_ASLEEP  /* a wait has found the key as before */
-};
-
-struct service_call {
-    struct request request; /* first, so that one of requests_take is a call */
-    void *owner;
-    struct stopwatch *stopwatch; /* NULL: the call is not timed */
-    enum call_kind kind;
-    unsigned deadline_ms;
-    bool is_limited;          /* by its owner, so the deadline is not extended */
-    uint64_t vouched_version; /* see service_auth_vouch_for_call */
-
-    /* The tries. */
-    enum call_phase phase;
-    uint64_t resume_at_us;  /* the end of the pause or of the sleep */
-    enum service_code code; /* OK: the last try has begun; else why it has failed */
-    raft_time began;        /* deadlines count from here: the first try, or the end of the sleep */
-    bool retried;           /* so the stamp of the first try is outdated */
-    bool may_pause;
-    unsigned room_tries; /* for service_poll_for_space */
-
-    struct entry *entry;            /* CALL_WRITE: until the call has ended */
-    uint64_t making_us;             /* that the last try took to make it again */
-    quota_set quotas;               /* CALL_WRITE: towards which it sets keys ... */
-    quota_set full_quotas;          /* ... and those that have rejected it */
-    bool restricts_users;           /* so the reserve for deletes takes it */
-    bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
-    enum auth_outcome auth_refusal; /* ... or no entry, for this reason */
-
-    /* All kinds but CALL_WRITE. */
-    enum service_consistency consistency;
-    struct renewal renewal; /* CALL_RENEW */
-    struct record renewed;  /* CALL_RENEW: the record whose entry it awaits; revision 0: it reads */
-    uint64_t renewed_bytes; /* CALL_RENEW: of its value; 0: the reserve for deletes takes it */
-    raft_time wait_until;   /* CALL_GET: 0 unless it waits for a change ... */
-    uint64_t wait_revision; /* ... of the key from this revision */
-    bool is_lease;          /* `key` is that of a lease */
-    size_t key_size;
-    uint8_t *long_key; /* NULL: the key is in `short_key` */
-    uint8_t short_key[SERVICE_SHORT_KEY_MAX];
-};
 
 struct service_call *service_call_new(void *owner)
 {
@@ -120,11 +65,6 @@ void service_call_free(struct service_call *c)
 }
 
 /* ---- what a call does ---- */
-
-static struct view key_of(const struct service_call *c)
-{
-    return view_of(c->long_key != NULL ? c->long_key : c->short_key, c->key_size);
-}
 
 static void prepare(struct service_call *c, enum call_kind kind, enum service_consistency consistency)
 {
@@ -230,7 +170,7 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         copy_key(c, w->key);
         c->is_lease = w->is_lease;
         c->renewal =
-            (struct renewal){.name = {key_of(c), c->is_lease},
+            (struct renewal){.name = {call_key(c), c->is_lease},
                              .command = {.op = COMMAND_SET, .condition = w->condition, .expected = w->expected}};
         break;
     }
@@ -279,12 +219,6 @@ static void time_try(const struct service_call *c)
 {
     if (c->stopwatch != NULL)
         request_times_replay(&c->request.times, c->stopwatch);
-}
-
-static void time_from_now(const struct service_call *c, enum time_use use)
-{
-    if (c->stopwatch != NULL)
-        stopwatch_switch(c->stopwatch, use, clock_now_us());
 }
 
 /* ---- tries ---- */
@@ -399,7 +333,7 @@ static enum service_code begin_linearizable_read(struct shared *s, struct servic
     if (code != SERVICE_OK)
         return code;
     if (c->wait_until != 0) /* before the read, so that no change falls between the two */
-        request_wait(s, &c->request, key_of(c));
+        request_wait(s, &c->request, call_key(c));
     return request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
 }
 
@@ -480,7 +414,7 @@ static bool begin_pause(const struct node *n, struct service_call *c)
         return false;
     c->phase = CALL_PAUSED;
     c->resume_at_us = clock_now_us() + pause_us;
-    time_from_now(c, c->code == SERVICE_NO_SPACE ? TIME_DISK : TIME_MAJORITY);
+    call_time_from_now(c, c->code == SERVICE_NO_SPACE ? TIME_DISK : TIME_MAJORITY);
     return true;
 }
 
@@ -498,18 +432,13 @@ static void remake_entry(struct node *n, struct service_call *c)
     c->making_us = clock_now_us() - began_us;
 }
 
-static struct cost cost_of_renewal(const struct service_call *c)
-{
-    return (struct cost){.stored = c->renewed_bytes, .written = c->renewed_bytes};
-}
-
 static void try_again(struct node *n, struct service_call *c)
 {
     struct service_stamp outdated;
 
     CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
-        service_poll_for_space(n, c->entry != NULL ? c->entry->cost : cost_of_renewal(c), &c->room_tries);
+        service_poll_for_space(n, c->entry != NULL ? c->entry->cost : call_cost_of_renewal(c), &c->room_tries);
     if (c->kind == CALL_WRITE)
         remake_entry(n, c);
     service_calls_begin(n, &c, 1, &outdated);
@@ -590,243 +519,6 @@ static void count_if_failed(struct node *n, const struct service_call *c)
     node_unlock_unchanged(n, &s);
 }
 
-static void refuse_auth(enum auth_outcome outcome, struct service_result *r)
-{
-    r->code = SERVICE_CONFLICT;
-    r->applied.auth = outcome;
-    snprintf(r->text, sizeof r->text, "%s", auth_outcome_text(outcome));
-}
-
-static void take_outcome(struct request *q, struct bytes *output, struct service_result *r)
-{
-    FAILPOINT("answer-known");
-    r->stamp.index = q->index;
-    r->revision = q->result.key_revision;
-    r->store_revision = q->result.store_revision;
-    r->applied = q->result;
-    if (output != NULL && q->output.size > 0) {
-        bytes_clear(output);
-        *output = bytes_move(&q->output);
-    }
-    r->created = q->result.outcome == COMMAND_CREATED;
-    if (q->result.auth != AUTH_DONE)
-        refuse_auth(q->result.auth, r);
-    else if (q->result.outcome == COMMAND_ABSENT)
-        r->code = SERVICE_NOT_FOUND;
-    else if (q->result.outcome == COMMAND_FAILED_CONDITION)
-        r->code = SERVICE_CONDITION_FAILED;
-}
-
-static void note_as_of(struct service_result *r, struct kv_as_of as_of)
-{
-    r->stamp.index = as_of.applied;
-    r->store_revision = as_of.store_revision;
-    r->compact_revision = as_of.compact_revision;
-    r->applied = (struct command_result){};
-}
-
-static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
-{
-    struct kv_as_of as_of = {};
-    enum err err = 0;
-
-    CHECK(value != NULL);
-    bytes_reset(value);
-    r->found = (struct record){};
-    if (c->is_lease)
-        err = kv_store_get_lease(n->kv, key_of(c), value, &r->found, &as_of);
-    else
-        err = kv_store_get(n->kv, key_of(c), value, &r->found, &as_of);
-    r->code = service_of_store(n, err, key_of(c), r);
-    r->revision = r->found.revision;
-    note_as_of(r, as_of);
-}
-
-static bool may_lack_renewals(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    const bool may_lack = countdowns_may_lack_renewals(s);
-
-    node_unlock_unchanged(n, &s);
-    return may_lack;
-}
-
-static bool has_logged_renewals(struct node *n, const struct record *found)
-{
-    struct shared *s = node_lock(n);
-    const bool is_logged = countdowns_renewal_needs_entry(s, found);
-
-    node_unlock_unchanged(n, &s);
-    return is_logged;
-}
-
-static void read_key_with_renewals(struct node *n, struct service_call *c, struct bytes *value,
-                                   struct service_result *r)
-{
-    const bool is_too_early = may_lack_renewals(n); /* before the read, which a commit may follow */
-
-    read_key(n, c, value, r);
-    if (r->code != SERVICE_OK || !is_too_early)
-        return;
-    if (!has_logged_renewals(n, &r->found)) /* a short TTL restarts in full */
-        return;
-    c->code = SERVICE_NOT_READY;
-    r->code = SERVICE_NOT_READY;
-    snprintf(r->text, sizeof r->text, "the new leader has not yet written the last renewals to its store; try again");
-}
-
-static void read_revision(struct node *n, struct bytes *value, struct service_result *r)
-{
-    struct kv_as_of as_of = {};
-    enum err err = kv_store_as_of(n->kv, &as_of);
-
-    if (value != NULL)
-        bytes_reset(value);
-    r->found = (struct record){};
-    r->code = service_of_store(n, err, view_of(NULL, 0), r);
-    note_as_of(r, as_of);
-}
-
-/* Starts the countdown of the key in r->found again. */
-static enum service_code renew_found(struct shared *s, const struct service_call *c, struct service_result *r)
-{
-    struct command_result ignored;
-
-    if (!command_decide(&c->renewal.command, 0, r->found.revision, &ignored))
-        return SERVICE_CONDITION_FAILED;
-    if (r->found.ttl_ms == 0) {
-        snprintf(r->text, sizeof r->text, "this key has no TTL to renew: write it with ?ttl=30s to set a TTL");
-        return SERVICE_CONFLICT;
-    }
-    /* The key is being deleted, or this leader is new. The next try knows more. */
-    if (!countdowns_renew(s, clock_now_ms(), c->request.term, &r->found, r->stamp.index))
-        return SERVICE_NO_QUORUM;
-    return SERVICE_OK;
-}
-
-/* A read of the store would be a fifth of a renewal's cost, so the key's countdown is asked first.
- * But the response about a lease has the store's revision, and an entry needs the value's size. */
-static bool recall(struct shared *s, const struct service_call *c, struct record *out)
-{
-    if (c->is_lease || !countdowns_recall(s, c->request.index, key_of(c), out))
-        return false;
-    return !countdowns_renewal_needs_entry(s, out);
-}
-
-/* The renewal's read is done. Sets c->renewed if an entry has to follow. */
-static void renew(struct node *n, struct service_call *c, struct service_result *r)
-{
-    struct shared *s = node_lock(n);
-
-    r->stamp.index = raft_applied_index(s->raft);
-    if (!recall(s, c, &r->found)) {
-        struct bytes value = {.limit = ENTRY_PAYLOAD_MAX};
-
-        node_unlock_unchanged(n, &s);
-        read_key(n, c, &value, r);
-        c->renewed_bytes = value.size > SERVICE_RENEWAL_FREE_BYTES ? value.size : 0;
-        r->found.value = view_of(NULL, 0);
-        bytes_clear(&value); /* outside the mutex */
-        s = node_lock(n);
-    }
-    r->revision = r->found.revision;
-    if (r->code == SERVICE_OK)
-        r->code = renew_found(s, c, r);
-    if (r->code == SERVICE_OK && countdowns_renewal_needs_entry(s, &r->found))
-        c->renewed = r->found;
-    else
-        countdowns_renewal_ends(s, &c->renewal);
-    node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
-}
-
-/* The second part of the try. Like the first, it ends with its request. */
-static void begin_renewal_entry(struct node *n, struct service_call *c)
-{
-    const struct command command = countdowns_renewal_command(&c->renewed);
-    struct entry *e = envelopes_entry(&n->shared.envelopes, &command);
-    struct shared *s = service_lock_with_space(n);
-
-    e->cost = cost_sum(e->cost, cost_of_renewal(c));
-    if (countdowns_may_log_renewal(s, c->request.term))
-        c->code = service_may_propose(s, USE_WRITE);
-    else
-        c->code = SERVICE_NO_QUORUM;
-    if (c->code == SERVICE_OK && !space_allows(s, e->cost))
-        c->code = SERVICE_NO_SPACE;
-    time_from_now(c, TIME_QUEUE);
-    c->request.renews = false; /* it is a write like the others of its batch */
-    if (c->code == SERVICE_OK)
-        request_begin_batched_write(s, &c->request, entry_ref(e));
-    else
-        request_end(s, &c->request, REQUEST_LOST);
-    node_unlock(n, &s);
-    entry_unref(e);
-}
-
-static void end_renewal_entry(struct node *n, struct service_call *c, struct service_result *r)
-{
-    struct shared *s = NULL;
-
-    if (c->request.result.outcome != COMMAND_DONE) {
-        r->code = SERVICE_NO_QUORUM; /* the key has changed since the read: the next try sees how */
-        return;
-    }
-    take_outcome(&c->request, NULL, r);
-    r->found = c->renewed;
-    s = node_lock(n);
-    countdowns_renewal_ends(s, &c->renewal);
-    node_unlock_unchanged(n, &s);
-}
-
-/* As `complete`. */
-static bool complete_renewal(struct node *n, struct service_call *c, struct service_result *r)
-{
-    if (record_exists(&c->renewed)) {
-        end_renewal_entry(n, c, r);
-        c->code = r->code;
-        return true;
-    }
-    renew(n, c, r);
-    c->code = r->code;
-    if (!record_exists(&c->renewed))
-        return true;
-    begin_renewal_entry(n, c);
-    return false;
-}
-
-static void give_up_renewal(struct node *n, struct service_call *c)
-{
-    struct shared *s = node_lock(n);
-
-    countdowns_renewal_fails(s, clock_now_ms(), &c->renewal);
-    node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
-}
-
-/* Makes the result of a try whose request is done. False: the try goes on with another request. */
-static bool complete(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
-{
-    CHECK(c->code == SERVICE_OK);
-    switch (c->kind) {
-    case CALL_WRITE:
-        take_outcome(&c->request, value, r);
-        break;
-    case CALL_RENEW:
-        return complete_renewal(n, c, r);
-    case CALL_GET:
-        if (c->consistency == SERVICE_WITH_RENEWALS)
-            read_key_with_renewals(n, c, value, r);
-        else
-            read_key(n, c, value, r);
-        break;
-    case CALL_BARRIER:
-        read_revision(n, value, r);
-        break;
-    case CALL_SCAN_BARRIER:
-        break;
-    }
-    return true;
-}
-
 /* If the key is as before and there is time left, the wait sleeps, and ends with another read.
  * False: the wait is over. */
 static bool begin_sleep(struct node *n, struct service_call *c, const struct service_result *r)
@@ -898,7 +590,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     if (c->code != SERVICE_OK && begin_pause(n, c))
         return false;
 
-    time_from_now(c, TIME_STORE);
+    call_time_from_now(c, TIME_STORE);
     r->code = c->code;
     r->revision = 0;
     r->created = false;
@@ -914,15 +606,15 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     if (c->code == SERVICE_PREFIX_FULL)
         service_quotas_explain(n, c->full_quotas, r);
     if (c->auth_refusal != AUTH_DONE)
-        refuse_auth(c->auth_refusal, r);
-    if (c->code == SERVICE_OK && !complete(n, c, value, r))
+        call_refuse_auth(c->auth_refusal, r);
+    if (c->code == SERVICE_OK && !call_complete(n, c, value, r))
         return false;
     if (must_read_again(c) && begin_pause(n, c))
         return false;
     if (request_waits_for_change(&c->request) && begin_sleep(n, c, r))
         return false;
     if (c->renewal.waits)
-        give_up_renewal(n, c);
+        call_give_up_renewal(n, c);
     count_if_failed(n, c);
     drop_entry(c);
     return true;
@@ -938,7 +630,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
     request_forget(s, &c->request, clock_now_ms());
     node_unlock(n, &s);
     if (c->renewal.waits)
-        give_up_renewal(n, c);
+        call_give_up_renewal(n, c);
     bytes_clear(&c->request.output);
     drop_entry(c);
     c->phase = CALL_TRYING;
@@ -952,7 +644,7 @@ static void run(struct node *n, struct service_call *c, unsigned deadline_ms, st
     c->deadline_ms = deadline_ms;
     c->stopwatch = stopwatch_of_thread();
     c->vouched_version = service_vouched_version();
-    time_from_now(c, TIME_QUEUE);
+    call_time_from_now(c, TIME_QUEUE);
     service_calls_begin(n, &c, 1, &r->stamp);
     while (!service_call_ended(n, c, value, r)) {
         if (c->phase == CALL_TRYING) {
