@@ -109,6 +109,9 @@ raftctl_SOURCES = \
 	src/ctl/files/apply.c \
 	src/ctl/files/directory.c \
 	src/ctl/files/directory.h \
+	src/ctl/files/directory_aliases.c \
+	src/ctl/files/directory_aliases.h \
+	src/ctl/files/directory_private.h \
 	src/ctl/files/export.c \
 	src/ctl/files/gitignore.c \
 	src/ctl/files/gitignore.h \

@@ -9,6 +9,7 @@
 #include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/files/directory.h"
+#include "ctl/files/directory_aliases.h"
 #include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/key_names.h"

@@ -2,38 +2,31 @@
  * leads nowhere, even if it is made while raftctl runs. */
 #include "ctl/files/directory.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <locale.h>
 #include <signal.h>
-#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include <wchar.h>
-#include <wctype.h>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/args/consent.h"
+#include "ctl/files/directory_private.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
-#define OPEN_DIRECTORY  (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-#define PERMISSIONS     (S_IRWXU | S_IRWXG | S_IRWXO)
-#define DRAFT_PREFIX    ".raftctl-draft." /* of a temporary file; a number follows */
-#define MANIFEST_PREFIX ".raftctl-manifest."
-#define MANIFEST_DIGITS 16
-#define ACL_ATTRIBUTE   "system.posix_acl_access"
+#define PERMISSIONS   (S_IRWXU | S_IRWXG | S_IRWXO)
+#define DRAFT_PREFIX  ".raftctl-draft." /* of a temporary file; a number follows */
+#define ACL_ATTRIBUTE "system.posix_acl_access"
 
 struct directory_level {
     int fd;
@@ -141,8 +134,7 @@ const char *directory_format_path(struct directory *f, struct view name)
     return (const char *)f->formatted_path.data;
 }
 
-[[noreturn]]
-static void fail(struct directory *f, struct view name)
+void directory_fail(struct directory *f, struct view name)
 {
     const int cause = errno;
 
@@ -171,15 +163,14 @@ static void add_subdirectory(struct directory *f, struct view name)
     free(path);
 }
 
-/* NULL: there is no other. */
-static const char *next_part(struct directory *f, DIR *dir, struct view name)
+const char *directory_next_part(struct directory *f, DIR *dir, struct view name)
 {
     for (;;) {
         errno = 0;
         const struct dirent *entry = readdir(dir);
 
         if (entry == NULL && errno != 0)
-            fail(f, name);
+            directory_fail(f, name);
         if (entry == NULL)
             return NULL;
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
@@ -196,10 +187,10 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
     const char *part = NULL;
 
     if (dir == NULL)
-        fail(f, bytes_view(name));
+        directory_fail(f, bytes_view(name));
     if (depth > DIRECTORY_DEPTH_MAX)
         errx(EXIT_REFUSED, "%s is nested more than %u directories deep", f->path, DIRECTORY_DEPTH_MAX);
-    while ((part = next_part(f, dir, view_of(name->data, own_size))) != NULL) {
+    while ((part = directory_next_part(f, dir, view_of(name->data, own_size))) != NULL) {
         struct stat about;
 
         name->size = own_size;
@@ -207,7 +198,7 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
         if (fstatat(dirfd(dir), part, &about, AT_SYMLINK_NOFOLLOW) != 0) {
             if (errno == ENOENT && is_draft(view_of_text(part))) /* of a running export */
                 continue;
-            fail(f, bytes_view(name));
+            directory_fail(f, bytes_view(name));
         }
         if (f->filter.excludes != NULL && f->filter.excludes(f->filter.context, bytes_view(name), about.st_mode))
             continue;
@@ -276,16 +267,17 @@ bool directory_was_empty(const struct directory *f)
     return f->count == 0 && json_object_size(f->subdirectories) == 0;
 }
 
+static int compare_with_entry(const void *beginning, const void *item)
+{
+    return directory_compare_beginning(*(const struct view *)beginning, ((const struct directory_entry *)item)->name);
+}
+
+const struct directory_entry *directory_find_entry(const struct directory *f, struct view beginning)
+{
+    return f->count > 0 ? bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_with_entry) : NULL;
+}
+
 /* ---- the way to a file ---- */
-
-enum missing_directories { ARE_AN_ERROR, ARE_MADE };
-
-struct place {
-    int fd;                  /* of the directory that has the file; -1: see `cause` */
-    int cause;               /* an errno */
-    char part[NAME_MAX + 1]; /* the last one that was reached ... */
-    struct view reached;     /* ... and the name up to its end */
-};
 
 static void enter_part(struct directory *f, struct place *p, size_t depth, enum missing_directories missing)
 {
@@ -308,8 +300,7 @@ static void enter_part(struct directory *f, struct place *p, size_t depth, enum 
     f->level_count++;
 }
 
-/* The descriptor is valid until the next call. `name` itself is not open, so it may be removed. */
-static struct place find_place(struct directory *f, struct view name, enum missing_directories missing)
+struct place directory_find_place(struct directory *f, struct view name, enum missing_directories missing)
 {
     struct place p = {.fd = f->fd};
     struct view rest = name;
@@ -329,8 +320,7 @@ static struct place find_place(struct directory *f, struct view name, enum missi
     return p;
 }
 
-/* False: there is no such entry. */
-static bool stat_place(const struct place *p, struct stat *about)
+bool directory_stat_place(const struct place *p, struct stat *about)
 {
     return p->fd >= 0 && fstatat(p->fd, p->part, about, AT_SYMLINK_NOFOLLOW) == 0;
 }
@@ -339,12 +329,12 @@ static bool stat_place(const struct place *p, struct stat *about)
 static void fail_on_the_way(struct directory *f, const struct place *p)
 {
     errno = p->cause;
-    fail(f, p->reached);
+    directory_fail(f, p->reached);
 }
 
 struct view directory_find_obstacle(struct directory *f, struct view name)
 {
-    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    const struct place p = directory_find_place(f, name, ARE_AN_ERROR);
     const struct view none = view_of(NULL, 0);
     struct stat about;
 
@@ -354,169 +344,13 @@ struct view directory_find_obstacle(struct directory *f, struct view name)
         return p.reached;
     if (p.fd < 0)
         fail_on_the_way(f, &p);
-    const bool is_taken = stat_place(&p, &about) && !S_ISREG(about.st_mode);
+    const bool is_taken = directory_stat_place(&p, &about) && !S_ISREG(about.st_mode);
     return is_taken ? name : none;
 }
 
-/* ---- names that the file system treats as equal ---- */
+/* ---- drafts ---- */
 
-static int compare_with_entry(const void *beginning, const void *item)
-{
-    return directory_compare_beginning(*(const struct view *)beginning, ((const struct directory_entry *)item)->name);
-}
-
-const struct directory_entry *directory_find_entry(const struct directory *f, struct view beginning)
-{
-    return f->count > 0 ? bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_with_entry) : NULL;
-}
-
-static bool was_listed(const struct directory *f, struct view name)
-{
-    char *path = directory_name_new(name);
-    const bool is_subdirectory = json_object_get(f->subdirectories, path) != NULL;
-
-    free(path);
-    return is_subdirectory || directory_find_entry(f, name) != NULL;
-}
-
-/* This avoids reading a directory again for each of its files. */
-static bool is_known_spelling(const struct directory *f, struct view beginning)
-{
-    if (beginning.data[beginning.size - 1] == '/' && view_starts_with(bytes_view(&f->last_written), beginning))
-        return true;
-    return directory_find_entry(f, beginning) != NULL;
-}
-
-static bool is_same_name(const struct place *p, const char *part)
-{
-    return strcmp(part, p->part) == 0;
-}
-
-/* Returns the number of characters, or (size_t)-1 if `part` is not text in the current locale. */
-static size_t to_upper_case(wchar_t out[NAME_MAX + 1], struct view part)
-{
-    char text[NAME_MAX + 1];
-
-    CHECK(text_copy(text, sizeof text, part) == 0);
-    const size_t count = mbstowcs(out, text, NAME_MAX + 1);
-    for (size_t i = 0; count <= NAME_MAX && i < count; i++)
-        out[i] = (wchar_t)towupper((wint_t)out[i]);
-    return count;
-}
-
-void directory_fold_case(struct view part, struct bytes *out)
-{
-    static locale_t utf8; /* 0 if it is not installed, for which uselocale changes nothing */
-    wchar_t upper[NAME_MAX + 1];
-
-    if (utf8 == (locale_t)0)
-        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-    locale_t before = uselocale(utf8);
-    const size_t count = to_upper_case(upper, part);
-    uselocale(before);
-    if (count <= NAME_MAX) {
-        bytes_append(out, upper, count * sizeof *upper);
-        return;
-    }
-    for (size_t i = 0; i < part.size; i++)
-        bytes_append_char(out, (char)toupper(part.data[i]));
-}
-
-static bool is_same_in_any_case(const struct place *p, const char *part)
-{
-    bytes_auto_t own = {.limit = BYTES_NO_LIMIT};
-    bytes_auto_t other = {.limit = BYTES_NO_LIMIT};
-
-    if (strlen(part) > NAME_MAX) /* a file system that counts characters can list such a name */
-        return false;
-    directory_fold_case(view_of_text(p->part), &own);
-    directory_fold_case(view_of_text(part), &other);
-    return view_equal(bytes_view(&own), bytes_view(&other));
-}
-
-static bool is_same_inode(const struct place *p, const char *part)
-{
-    struct stat own, other;
-
-    if (!stat_place(p, &own))
-        return false;
-    if (fstatat(p->fd, part, &other, AT_SYMLINK_NOFOLLOW) != 0)
-        return false;
-    return own.st_dev == other.st_dev && own.st_ino == other.st_ino;
-}
-
-static void set_alias(struct directory *f, const struct place *p, const char *part)
-{
-    bytes_reset(&f->alias);
-    bytes_append(&f->alias, p->reached.data, p->reached.size - strlen(p->part));
-    bytes_append_text(&f->alias, part);
-}
-
-/* Sets f->alias to the first matching entry of the place's directory, or returns false. */
-static bool find_listed(struct directory *f, const struct place *p, bool (*matches)(const struct place *, const char *))
-{
-    const int fd = openat(p->fd, ".", OPEN_DIRECTORY);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    const char *part = NULL;
-    bool is_found = false;
-
-    if (dir == NULL)
-        fail(f, p->reached);
-    while (!is_found && (part = next_part(f, dir, p->reached)) != NULL)
-        is_found = matches(p, part);
-    if (is_found)
-        set_alias(f, p, part);
-    closedir(dir);
-    return is_found;
-}
-
-/* After a removal, the kernel may still have a file's other spellings in its cache. */
-static bool is_only_cached(const struct place *p)
-{
-    struct statx about;
-
-    if (statx(p->fd, p->part, AT_SYMLINK_NOFOLLOW | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &about) == 0)
-        return false;
-    return errno == ENOENT;
-}
-
-/* Sets f->alias if the existing place is listed under another name. Inodes come last, because hard
- * links share one, and FUSE may invent one for each spelling. */
-static bool find_other_spelling(struct directory *f, const struct place *p)
-{
-    if (find_listed(f, p, is_same_name))
-        return false;
-    if (find_listed(f, p, is_same_in_any_case))
-        return true;
-    if (find_listed(f, p, is_same_inode))
-        return true;
-    set_alias(f, p, p->part);
-    return !is_only_cached(p);
-}
-
-/* Only the file system knows its rules for case, Unicode normalisation and trailing dots. */
-struct view directory_find_alias(struct directory *f, struct view name)
-{
-    for (struct view rest = name; rest.size > 0;) {
-        const struct view part = text_cut(&rest, '/');
-        const struct view reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
-        struct stat about;
-
-        if (is_known_spelling(f, view_of(name.data, name.size - rest.size)))
-            continue;
-        if (!f->has_removed && was_listed(f, reached))
-            continue;
-        const struct place p = find_place(f, reached, ARE_AN_ERROR);
-        if (!stat_place(&p, &about))
-            break;
-        if (find_other_spelling(f, &p))
-            return bytes_view(&f->alias);
-    }
-    return view_of(NULL, 0);
-}
-
-/* A signal such as SIGINT must wait until a draft is renamed or removed. Returns the old mask. */
-static sigset_t block_signals(void)
+sigset_t directory_block_signals(void)
 {
     sigset_t all, before;
 
@@ -525,8 +359,8 @@ static sigset_t block_signals(void)
     return before;
 }
 
-/* In a container, an export that was killed has often had the same process id. -1: see errno. */
-static int create_draft(const struct place *p, char *name, size_t size)
+/* In a container, an export that was killed has often had the same process id. */
+int directory_create_draft(const struct place *p, char *name, size_t size)
 {
     for (long number = getpid();; number++) {
         snprintf(name, size, DRAFT_PREFIX "%ld", number);
@@ -535,134 +369,6 @@ static int create_draft(const struct place *p, char *name, size_t size)
         if (fd >= 0 || errno != EEXIST)
             return fd;
     }
-}
-
-/* It is named like a manifest, because no key can have such a name, and listings omit it. */
-static bool create_probe_directory(const struct directory *f, char *name, size_t size)
-{
-    for (long number = getpid();; number++) {
-        snprintf(name, size, MANIFEST_PREFIX "%0*ld", MANIFEST_DIGITS, number);
-        if (mkdirat(f->fd, name, S_IRWXU) == 0)
-            return true;
-        if (errno != EEXIST)
-            return false;
-    }
-}
-
-/* Creates the parts in the empty directory `draft`, and appends what that lists then. */
-static void probe_in(struct directory *f, const char *draft, const struct view *parts, size_t count, struct bytes *out)
-{
-    const int fd = openat(f->fd, draft, OPEN_DIRECTORY);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    char name[NAME_MAX + 1];
-    const char *listed = NULL;
-    bool is_complete = true;
-
-    if (dir == NULL)
-        return;
-    for (size_t i = 0; i < count; i++) {
-        CHECK(text_copy(name, sizeof name, parts[i]) == 0);
-        if (mkdirat(fd, name, S_IRWXU) != 0 && errno != EEXIST)
-            is_complete = false;
-    }
-    rewinddir(dir);
-    while (is_complete && (listed = next_part(f, dir, view_of_text(draft))) != NULL)
-        bytes_printf(out, "%s%s", out->size > 0 ? "/" : "", listed);
-    for (size_t i = 0; i < count; i++) {
-        CHECK(text_copy(name, sizeof name, parts[i]) == 0);
-        unlinkat(fd, name, AT_REMOVEDIR);
-    }
-    closedir(dir);
-}
-
-/* Returns the names that the parts get, with slashes between them; nothing if the probe fails. */
-static struct bytes probe(struct directory *f, const struct view *parts, size_t count)
-{
-    const sigset_t before = block_signals();
-    struct bytes listed = {.limit = BYTES_NO_LIMIT};
-    char draft[NAME_MAX + 1];
-
-    if (create_probe_directory(f, draft, sizeof draft)) {
-        probe_in(f, draft, parts, count, &listed);
-        unlinkat(f->fd, draft, AT_REMOVEDIR);
-    }
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    return listed;
-}
-
-void directory_probe_spelling(struct directory *f, struct view part, struct bytes *out)
-{
-    bytes_auto_t listed = probe(f, &part, 1);
-
-    if (listed.size > 0)
-        part = bytes_view(&listed);
-    bytes_append(out, part.data, part.size);
-}
-
-bool directory_equates(struct directory *f, struct view part, struct view other)
-{
-    const struct view parts[] = {part, other};
-    bytes_auto_t listed = probe(f, parts, countof(parts));
-
-    return listed.size > 0 && memchr(listed.data, '/', listed.size) == NULL;
-}
-
-/* Returns false if `part` has no letter. */
-static bool swap_case(char out[NAME_MAX + 1], struct view part)
-{
-    if (text_copy(out, NAME_MAX + 1, part) != 0)
-        return false;
-    for (size_t i = 0; i < part.size; i++)
-        out[i] = (char)(isupper(part.data[i]) ? tolower(part.data[i]) : toupper(part.data[i]));
-    return !view_equal(view_of_text(out), part);
-}
-
-static bool exists(const struct directory *f, const char *part)
-{
-    struct stat about;
-
-    return fstatat(f->fd, part, &about, AT_SYMLINK_NOFOLLOW) == 0;
-}
-
-static bool finds_draft_in_other_case(const struct directory *f)
-{
-    const sigset_t before = block_signals();
-    char draft[NAME_MAX + 1], swapped[NAME_MAX + 1];
-    const int fd = create_draft(&(struct place){.fd = f->fd}, draft, sizeof draft);
-    bool is_found = false;
-
-    if (fd >= 0) {
-        close(fd);
-        CHECK(swap_case(swapped, view_of_text(draft)));
-        is_found = exists(f, swapped);
-        unlinkat(f->fd, draft, 0);
-    }
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    return is_found;
-}
-
-/* Programs that watch the directory would see a probe, so an existing name is preferred. */
-bool directory_may_ignore_case(const struct directory *f)
-{
-    char swapped[NAME_MAX + 1];
-
-    for (size_t i = 0; i < f->count; i++) {
-        struct view name = view_of_text(f->entries[i].name);
-
-        if (swap_case(swapped, text_cut(&name, '/')))
-            return exists(f, swapped);
-    }
-    return finds_draft_in_other_case(f);
-}
-
-bool directory_lists_lower_case(struct directory *f)
-{
-    bytes_auto_t listed = {.limit = BYTES_NO_LIMIT};
-
-    if (!directory_may_ignore_case(f))
-        return false;
-    directory_probe_spelling(f, view_of_text("A"), &listed);
-    return view_equal(bytes_view(&listed), view_of_text("a"));
 }
 
 /* ---- reading and writing ---- */
@@ -687,12 +393,12 @@ static bool read_file(const struct place *p, size_t max, struct bytes *value)
 
 void directory_read(struct directory *f, struct view name, struct bytes *value)
 {
-    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    const struct place p = directory_find_place(f, name, ARE_AN_ERROR);
 
     if (p.fd < 0)
         fail_on_the_way(f, &p);
     if (!read_file(&p, OPTIONS_VALUE_SIZE_MAX, value))
-        fail(f, name);
+        directory_fail(f, name);
     directory_check_size(f, name, value->size);
 }
 
@@ -711,7 +417,7 @@ static bool has_value(const struct place *p, struct view value)
 
 bool directory_has_value(struct directory *f, struct view name, struct view value)
 {
-    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    const struct place p = directory_find_place(f, name, ARE_AN_ERROR);
 
     return p.fd >= 0 && has_value(&p, value);
 }
@@ -793,18 +499,18 @@ static const char *copy_permissions(const struct place *p, const struct stat *ol
 /* The answer depends on capabilities, user namespaces and the file system, so a draft is tried. */
 const char *directory_find_loss(struct directory *f, struct view name)
 {
-    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    const struct place p = directory_find_place(f, name, ARE_AN_ERROR);
     char draft[NAME_MAX + 1];
     struct stat old;
 
-    if (!stat_place(&p, &old))
+    if (!directory_stat_place(&p, &old))
         return NULL;
     if (old.st_uid == geteuid() && old.st_gid == getegid() && read_acl(&p).size == 0)
         return NULL;
-    const sigset_t before = block_signals();
-    const int fd = create_draft(&p, draft, sizeof draft);
+    const sigset_t before = directory_block_signals();
+    const int fd = directory_create_draft(&p, draft, sizeof draft);
     if (fd < 0)
-        fail(f, name);
+        directory_fail(f, name);
     const char *loss = copy_permissions(&p, &old, fd);
     close(fd);
     unlinkat(p.fd, draft, 0);
@@ -838,7 +544,7 @@ static bool fill_draft(const struct place *p, const struct replacement *r, int f
 static bool replace_file(const struct place *p, const struct replacement *r)
 {
     char draft[NAME_MAX + 1];
-    const int fd = create_draft(p, draft, sizeof draft);
+    const int fd = directory_create_draft(p, draft, sizeof draft);
 
     if (fd < 0)
         return false;
@@ -853,13 +559,13 @@ static bool replace_file(const struct place *p, const struct replacement *r)
 
 static enum directory_change replace_uninterrupted(struct directory *f, const struct place *p, struct replacement r)
 {
-    const sigset_t before = block_signals();
+    const sigset_t before = directory_block_signals();
     struct stat old;
 
-    if (stat_place(p, &old) && S_ISREG(old.st_mode))
+    if (directory_stat_place(p, &old) && S_ISREG(old.st_mode))
         r.old = &old;
     if (!replace_file(p, &r))
-        fail(f, p->reached);
+        directory_fail(f, p->reached);
     sigprocmask(SIG_SETMASK, &before, NULL);
     return r.old != NULL ? DIRECTORY_REPLACED : DIRECTORY_CREATED;
 }
@@ -882,17 +588,17 @@ static bool create_file(const struct place *p, struct view value)
 
 static enum directory_change create_uninterrupted(struct directory *f, const struct place *p, struct view value)
 {
-    const sigset_t before = block_signals();
+    const sigset_t before = directory_block_signals();
 
     if (!create_file(p, value))
-        fail(f, p->reached);
+        directory_fail(f, p->reached);
     sigprocmask(SIG_SETMASK, &before, NULL);
     return DIRECTORY_CREATED;
 }
 
 enum directory_change directory_write(struct directory *f, struct view name, struct view value)
 {
-    const struct place p = find_place(f, name, ARE_MADE);
+    const struct place p = directory_find_place(f, name, ARE_MADE);
     const struct replacement r = {.value = value, .may_lose_permissions = f->may_lose_permissions};
 
     if (p.fd < 0)
@@ -907,7 +613,7 @@ enum directory_change directory_write(struct directory *f, struct view name, str
 /* Returns 0 or an errno. */
 static int remove_entry(struct directory *f, struct view name, int flags)
 {
-    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    const struct place p = directory_find_place(f, name, ARE_AN_ERROR);
 
     if (p.fd < 0)
         return p.cause;
@@ -919,7 +625,7 @@ void directory_remove(struct directory *f, struct view name)
     f->has_removed = true;
     errno = remove_entry(f, name, 0);
     if (errno != 0 && errno != ENOENT)
-        fail(f, name);
+        directory_fail(f, name);
     for (size_t size = name.size - 1; size > 0; size--)
         if (name.data[size] == '/' && remove_entry(f, view_of(name.data, size), AT_REMOVEDIR) != 0)
             return;
@@ -943,7 +649,7 @@ bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *tex
     if (read_file(&p, BYTES_NO_LIMIT, text))
         return true;
     if (errno != ENOENT)
-        fail(f, p.reached);
+        directory_fail(f, p.reached);
     return false;
 }
 

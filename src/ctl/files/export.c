@@ -13,6 +13,7 @@
 #include "ctl/args/consent.h"
 #include "ctl/ctl.h"
 #include "ctl/files/directory.h"
+#include "ctl/files/directory_aliases.h"
 #include "ctl/files/manifest.h"
 #include "ctl/files/spelling.h"
 #include "ctl/io/exit_status.h"

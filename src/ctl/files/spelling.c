@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "ctl/files/directory_aliases.h"
 
 void spellings_add(struct spellings *s, struct view name)
 {
