@@ -125,18 +125,19 @@ static void object_to_ignored_files(const struct files *files)
 }
 
 /* Tracking a file shows that it is meant to be shared. -no-gitignore accepts the files that git
- * ignores and, where git has no say, all files. */
-static bool is_accepted(struct files *files, const char *name)
+ * ignores and, where git has no say, all files. It starts *own_git when the first file needs it. */
+static bool is_accepted(struct files *files, struct gitignore **own_git, const char *name)
 {
     if (!files->args->no_gitignore)
         return files->git != NULL && gitignore_is_tracked(files->git, name);
-    if (!gitignore_finds_work_tree(files->args->operands[0]))
+    if (*own_git == NULL) {
+        if (!gitignore_finds_work_tree(files->args->operands[0]))
+            return true;
+        *own_git = gitignore_open(files->args->operands[0]);
+    }
+    if (gitignore_is_tracked(*own_git, name))
         return true;
-
-    struct gitignore *git = gitignore_open(files->args->operands[0]);
-    const bool is_known = gitignore_is_tracked(git, name) || gitignore_matches(git, view_of_text(name));
-    gitignore_close(git);
-    return is_known;
+    return gitignore_matches(*own_git, view_of_text(name));
 }
 
 /* There may be no work tree, and git silently accepts a .gitignore that it cannot parse. */
@@ -144,15 +145,18 @@ static void object_to_local_files(struct files *files)
 {
     static const char *const globs[] = {".env", ".env.local", "*~", ".*.sw[op]", "#*#", ".DS_Store", NULL};
     struct key_names local = {};
+    struct gitignore *own_git = NULL;
 
     if (files->args->forced.is_named[PROBLEM_LOCAL]) /* git may be missing */
         return;
     for (size_t i = 0; i < files->directory.count; i++) {
         const char *name = files->directory.entries[i].name;
 
-        if (exclusion_matches(globs, view_of_text(name), S_IFREG) && !is_accepted(files, name))
+        if (exclusion_matches(globs, view_of_text(name), S_IFREG) && !is_accepted(files, &own_git, name))
             key_names_add(&local, view_of_text(name));
     }
+    if (own_git != NULL)
+        gitignore_close(own_git);
     if (local.count > 0)
         consent_object_unless_forced(files->args, PROBLEM_LOCAL,
                                      "this publishes files in %s that look local: %s. Skip them with -exclude",
