@@ -78,8 +78,10 @@ static struct gitignore *open_git(const struct arguments *args)
 }
 
 /* The caller has checked the directories above it. */
-static bool git_ignores(struct files *files, struct view name, mode_t type)
+static bool git_ignores(void *context, struct view name, mode_t type)
 {
+    struct files *files = context;
+
     /* git would take a missing directory for a file. Its result for a file within covers it. */
     if (files->git == NULL || (S_ISDIR(type) && !exists_in(files->args->operands[0], name)))
         return false;
@@ -254,14 +256,6 @@ static const char *why_it_collides(struct files *files, struct view name)
     return NULL;
 }
 
-static bool git_ignores_path(struct files *files, struct view name)
-{
-    for (size_t size = 1; size < name.size; size++)
-        if (name.data[size] == '/' && git_ignores(files, view_of(name.data, size), S_IFDIR))
-            return true;
-    return git_ignores(files, name, S_IFREG);
-}
-
 /* Export or git leaves such a key out, so the lack of its file means nothing. */
 static struct absence explain_absence(void *context, const struct record *present)
 {
@@ -274,7 +268,7 @@ static struct absence explain_absence(void *context, const struct record *presen
         return (struct absence){.reason = error, .is_intended = listing_is_directory_marker(present)};
     /* Without -gitignore, only a file that exists has been left out. */
     const bool may_be_ignored = files->args->gitignore || exists_in(files->args->operands[0], name);
-    if (may_be_ignored && git_ignores_path(files, name))
+    if (may_be_ignored && exclusion_covers_by(git_ignores, files, name))
         return (struct absence){.reason = "git ignores it", .is_intended = true};
     return (struct absence){.reason = why_it_collides(files, name)};
 }

@@ -69,10 +69,22 @@ bool exclusion_matches(const char *const *globs, struct view name, mode_t type)
     return false;
 }
 
-bool exclusion_covers(const char *const *globs, struct view name)
+bool exclusion_covers_by(exclusion_rule *excludes, void *context, struct view name)
 {
     for (size_t size = 1; size < name.size; size++)
-        if (name.data[size] == '/' && exclusion_matches(globs, view_of(name.data, size), S_IFDIR))
+        if (name.data[size] == '/' && excludes(context, view_of(name.data, size), S_IFDIR))
             return true;
-    return exclusion_matches(globs, name, S_IFREG);
+    return excludes(context, name, S_IFREG);
+}
+
+static bool matches_globs(void *context, struct view name, mode_t type)
+{
+    const char *const **globs = context;
+
+    return exclusion_matches(*globs, name, type);
+}
+
+bool exclusion_covers(const char *const *globs, struct view name)
+{
+    return exclusion_covers_by(matches_globs, &globs, name);
 }

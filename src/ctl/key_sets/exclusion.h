@@ -13,5 +13,8 @@ void exclusion_check(const char *const *globs);
 bool exclusion_matches(const char *const *globs, struct view name, mode_t type);
 /* Examines the name as a file, and all directories above it. */
 bool exclusion_covers(const char *const *globs, struct view name);
+/* Does the same with another rule, which examines the directories from the top down. */
+typedef bool exclusion_rule(void *context, struct view name, mode_t type);
+bool exclusion_covers_by(exclusion_rule *excludes, void *context, struct view name);
 
 #endif
