@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/err.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -74,6 +75,15 @@ enum err text_copy(char *out, size_t size, struct view text)
         memcpy(out, text.data, text.size);
     out[text.size] = '\0';
     return strlen(out) == text.size ? 0 : ERR_INVALID;
+}
+
+char *text_new(struct view text)
+{
+    char *copy = xcalloc(text.size + 1, 1);
+
+    if (text.size > 0)
+        memcpy(copy, text.data, text.size);
+    return copy;
 }
 
 bool text_consists_of(const char *text, const char *characters)

@@ -24,6 +24,8 @@ bool text_consists_of(const char *text, const char *characters);
 /* Copies `text` and appends a NUL. Returns ERR_TOO_LONG if it does not fit in `size` bytes, and
  * ERR_INVALID if it contains a NUL. */
 enum err text_copy(char *out, size_t size, struct view text);
+/* Returns a NUL-terminated copy, which the caller frees. */
+char *text_new(struct view text);
 
 /* These functions parse decimal digits, without a sign or spaces. They return ERR_INVALID for any
  * other input, and ERR_TOO_LONG if the number exceeds `max` or 64 bits. */

@@ -104,11 +104,6 @@ const char *directory_name_error(struct view name)
     return NULL;
 }
 
-char *directory_name_new(struct view name)
-{
-    return memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
-}
-
 bool directory_name_is_within(struct view name, struct view path)
 {
     if (!view_starts_with(name, path))
@@ -145,7 +140,7 @@ void directory_fail(struct directory *f, struct view name)
 
 static void add_entry(struct directory *f, struct view name, const struct stat *about)
 {
-    char *copy = directory_name_new(name);
+    char *copy = text_new(name);
 
     if (f->count == f->capacity) {
         f->capacity = 2 * f->capacity + 1;
@@ -157,7 +152,7 @@ static void add_entry(struct directory *f, struct view name, const struct stat *
 
 static void add_subdirectory(struct directory *f, struct view name)
 {
-    char *path = directory_name_new(name);
+    char *path = text_new(name);
 
     CHECK_ALLOC(json_object_set_new_nocheck(f->subdirectories, path, json_true()) == 0);
     free(path);

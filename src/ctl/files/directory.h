@@ -58,8 +58,6 @@ struct directory {
 struct operand directory_parse_prefix(const struct arguments *args);
 /* Returns the reason why no file can have this name, or NULL if the name is valid. */
 const char *directory_name_error(struct view name);
-/* Returns a NUL-terminated copy, which the caller frees. */
-char *directory_name_new(struct view name);
 /* Returns whether `name` is `path`, or lies below it. */
 bool directory_name_is_within(struct view name, struct view path);
 /* Compares in key order, but a beginning that ends with a slash equals every name below it. */

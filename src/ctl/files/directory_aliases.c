@@ -24,7 +24,7 @@
 
 static bool was_listed(const struct directory *f, struct view name)
 {
-    char *path = directory_name_new(name);
+    char *path = text_new(name);
     const bool is_subdirectory = json_object_get(f->subdirectories, path) != NULL;
 
     free(path);

@@ -16,7 +16,7 @@ void spellings_add(struct spellings *s, struct view name)
         s->capacity = 2 * s->capacity + 1;
         s->items = xrealloc(s->items, s->capacity * sizeof *s->items);
     }
-    s->items[s->count++] = (struct spelling){.name = directory_name_new(name)};
+    s->items[s->count++] = (struct spelling){.name = text_new(name)};
 }
 
 static bool may_have_upper_case(struct view name)
@@ -64,7 +64,7 @@ static struct view extend(const char *name, struct view beginning)
 /* `owners` maps each listed path to the spelling that has claimed it first, which is returned. */
 static struct view claim(json_t *owners, struct view listed, struct view own)
 {
-    char *path = directory_name_new(listed);
+    char *path = text_new(listed);
 
     if (json_object_get(owners, path) == NULL)
         CHECK_ALLOC(json_object_set_new_nocheck(owners, path, json_stringn_nocheck((const char *)own.data, own.size)) ==

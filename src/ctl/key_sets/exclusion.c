@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/check.h"
 #include "base/text.h"
 #include "ctl/io/exit_status.h"
 #include "wire/key.h"
@@ -19,14 +18,6 @@ void exclusion_check(const char *const *globs)
         if (strstr(*globs, "**") != NULL)
             errx(EXIT_USAGE, "-exclude does not support **: a pattern without a slash matches at any depth");
     }
-}
-
-static char *text_new(struct view view)
-{
-    char *text = strndup(view.size > 0 ? (const char *)view.data : "", view.size);
-
-    CHECK_ALLOC(text != NULL);
-    return text;
 }
 
 /* A slash at the end requires a directory, and any other anchors the pattern. */
