@@ -47,6 +47,7 @@ unpack   load_offsite_stage                      debian/rclone
 unpack   conda/kubernetes-server                 kubernetes-server
 unpack   /node[.]sh                              kubernetes-client kubernetes-server kubernetes-node coredns
 unpack   conda/minio-server                      minio-server rclone age zstd
+unpack   ^tests/e2e/backups/long-weekend         debian/rclone age zstd
 unpack   conda/rclone                            rclone age zstd
 unpack   conda/opentofu                          opentofu
 unpack   conda/vault                             vault

@@ -3,7 +3,7 @@
 EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README \
 	tests/e2e/etcd/programs/alerts.yml tests/e2e/etcd/programs/recipes.go \
 	tests/e2e/etcd/programs/patroni/lib.sh tests/e2e/etcd/programs/patroni/pigsty.sh \
-	tests/e2e/backups/rclone-runbook.mdoc tests/e2e/etcd/migration/bumped.db.gz tests/e2e/api/clients_calls.mjs \
+	tests/e2e/etcd/migration/bumped.db.gz tests/e2e/api/clients_calls.mjs \
 	tests/e2e/server/stop_client.go tests/e2e/server/stop_client.mjs \
 	tests/e2e/operations/README $(srcdir)/tests/e2e/operations/stand-ins/* \
 	tests/e2e/machine/README tests/e2e/machine/make-disk \

@@ -1,33 +1,22 @@
 #!/usr/bin/env bash
 # A prefix is deleted on Friday, three days pass, and all machines are lost and reinstalled. The
-# commands of raftd-recovery(7) and rclone-runbook.mdoc bring keys and users back from the uploads.
+# commands of raftd-recovery(7) bring keys and users back from the uploads.
 #
-# Retention has its defaults. The members' clocks jump by three hours after each backup. ssh,
-# systemctl and rclone are stand-ins; operations/s3.sh has the real rclone.
+# Retention has its defaults. The members' clocks jump by three hours after each backup. ssh and
+# systemctl are stand-ins, and a directory stands for the bucket.
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/operations/lib.sh"
+PATH=$(realpath "$build"):$top/scripts/offsite:$programs/usr/bin:$PATH
+need_programs rclone age zstd
 begin 7
 . "$top/tests/e2e/backups/lib.sh"
-export TZ=UTC BUCKET=$dir/bucket
-PATH=$dir/bin:$build:$PATH
+. "$top/tests/e2e/offsite/lib.sh"
+export TZ=UTC OFFSITE_REMOTE=$dir/bucket
 declare -A machines=([alpha]=1 [beta]=2 [gamma]=3)
 
-example() {
-    named_example "$1" "$top/tests/e2e/backups/rclone-runbook.mdoc"
-}
-
-mkdir bin bucket
-cat >bin/rclone <<'END'
-#!/bin/bash
-[ "$1" != --config ] || shift 2
-set -- "${@/#s3:backups\/raftd/$BUCKET}"
-if [ "$1" = lsf ]; then exec ls "$2"; fi
-cp "$2" "$BUCKET/.$$" || exit
-if [ "$1" = copy ]; then exec mv "$BUCKET/.$$" "$3/${2##*/}"; fi
-exec mv "$BUCKET/.$$" "$3"
-END
-save_example upload
-chmod +x bin/rclone upload
+mkdir bucket
+touch rclone.conf
+type_example offsite-keys
 noise 32 | base64 >secret
 chmod 600 secret
 
@@ -41,7 +30,7 @@ systemctl() { # start|stop raftd
         stop "${machines[$machine]}"
     else
         with_clock start "${machines[$machine]}" -name "$machine" -cluster "$RAFTCTL_SERVERS" -secret secret \
-            -backup-dir "$directory/$machine" -backup-every 1s -backup-command "$dir/upload"
+            -backup-dir "$directory/$machine" -backup-every 1s -backup-command "$program"
     fi
 }
 
@@ -59,7 +48,7 @@ set_clocks() { # HOURS-SINCE-FRIDAY-MORNING
 all_have_uploaded() { # KEYS
     local machine
     pause 0.05
-    for machine in alpha beta gamma; do compgen -G "bucket/*-k$1-$machine.dump" >/dev/null || return; done
+    for machine in alpha beta gamma; do compgen -G "bucket/*-k$1-$machine.dump.zst.age" >/dev/null || return; done
 }
 
 # ---- Friday ----
@@ -106,16 +95,16 @@ empty_cluster=$(number_of 1 cluster) || not_ok "member 1 names its cluster"
 prints_nothing "the bucket has nothing of it" find bucket -name "*-c$empty_cluster-*"
 empty=$directory/alpha/$(files alpha | tail -n 1)
 matches "raftd restore warns of such a backup" 'warning: the backup is empty' "$(raftd restore "$empty" empty 2>&1)"
-cp "$empty" bucket # as 0.4.0 did
+offsite 0 '' "$empty" # the recovery must pass over it
 
 export RAFTCTL_TOKEN_FILE=$dir/ann.token
-type_example download
+type_example offsite-fetch 's/latest.dump/-identity offsite.key today.dump/'
 type_example new-cluster
 matches "the newest keys and the users are restored" '29 keys .*Imported: 2 users' "$typed"
 greps_nothing "without a warning" -i 'warning' <<<"$typed"
 gives 1 '' get app/colour
 open_terminal
-type_example download-earlier
+type_example offsite-earlier '/^export OFFSITE_REMOTE/d'
 equals "the weekend's keys stay" 29 "$(ctl ls orders/ | wc -l)"
 RAFTCTL_TOKEN_FILE=$dir/web.token
 equals "a user reads the prefix with the old token" blue,large "$(ctl get app/colour),$(ctl get app/size)"
