@@ -187,7 +187,7 @@ lint_banned() {
 
 lint_comments() {
     local texts
-    mapfile -t texts < <(named '^(README|src/|tests/|scripts/|man/)' | grep -vE '\.(txt|pyc|cfg)$')
+    mapfile -t texts < <(named '^(README|src/|tests/|scripts/|man/)' | grep -vE '\.(txt|pyc|cfg|xz)$')
     [ ${#texts[@]} -eq 0 ] || scripts/check/comments.sh "${texts[@]}"
 }
 

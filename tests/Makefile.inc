@@ -6,6 +6,7 @@ dist_check_SCRIPTS =
 check_DATA =
 TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
 EXTRA_DIST += tests/README tests/CATALOGUE tests/RELEASED tests/RUNS tests/SEEDS tests/timed.sh tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
+EXTRA_DIST += tests/assets/README tests/assets/lib.sh tests/assets/make-asset $(srcdir)/tests/assets/*.tar.xz
 
 # A test script is run as it is; its log is NAME.log.
 TEST_EXTENSIONS = .sh

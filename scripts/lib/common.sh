@@ -13,6 +13,7 @@ build=${RAFTD_BUILD:-$top/build}
 packages_to_build="binutils libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev libpcre2-dev check"
 packages_to_run="curl"
 packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema openapi-specification libfuse3-dev zsh git"
+packages_to_test+=" xz-utils"
 packages_to_package="debhelper dpkg-dev flit patchelf"
 packages_to_test_package="$packages_to_package lintian"
 packages_to_test_all="chromium-driver haproxy iproute2 nftables patchelf systemd tzdata"

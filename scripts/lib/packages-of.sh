@@ -22,7 +22,8 @@ install  ^tests/nemesis/|command.-v.nft          iproute2 nftables
 install  ^tests/sim/compilers                    clang-22
 install  \<mandoc\>                              mandoc
 install  command.-v.zsh                          zsh
-install  has_release|build_release|_short[.]sh   git
+install  has_release|build_release               git
+install  /assets/lib[.]sh                        xz-utils
 install  tzdata|zoneinfo                         tzdata
 install  /machines[.]sh                          iproute2 systemd
 install  NEED(ip|kubectl)\>                      iproute2

@@ -1,4 +1,5 @@
-# releases.sh -- the released versions, which tests take from the git history.
+# releases.sh -- the released versions, in the git history. Tests build only the last one;
+# tests/assets has data of the others.
 # Source common.sh first.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # variables for the tests, and of common.sh

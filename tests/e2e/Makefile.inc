@@ -42,6 +42,7 @@ tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/c
 tests/e2e/archive/histories.log tests/e2e/archive/uploads.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/clocks.log tests/e2e/archive/proofs.log tests/e2e/archive/status.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/moments.log tests/e2e/archive/search.log tests/e2e/store/history-clock.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/server/upgrade_stopped.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 
 # A key that LMDB cannot put, to be preloaded.

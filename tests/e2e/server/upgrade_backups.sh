@@ -1,94 +1,69 @@
 #!/usr/bin/env bash
-# Backups and the directory of release 0.2.0, with leases, in this version; and the way back through
-# lines of JSON.
+# The stored backups of each format (tests/assets), or of the releases in the arguments: both forms
+# in a running cluster and in a new one. Then raftd recover on a killed member of that release.
 . "$(dirname "$0")/lib.sh"
-has_release 0.2.0 || skip "the history of git has no release 0.2.0 here"
+. "$top/tests/assets/lib.sh"
 begin 24
-build_release 0.2.0
-old=$build/released/0.2.0/raftd new=$raftd
+use_memory
 
-# candidate N NAME LEASE: a new lease, and a key that has it.
-candidate() {
-    answers POST "$1" /v3/lease/grant 200 -d "{\"ID\":$3,\"TTL\":3600}"
-    answers POST "$1" /v3/kv/put 200 -d "{\"key\":\"$(printf %s "$2" | base64)\",\"lease\":$3}"
+has_keys() { # N
+    has_expected "$1" value status hours
+    has_working_leases "$1"
 }
 
-# candidates N: "KEY:LEASE" of each key, in the order of creation; "=" joins those of one revision.
-candidates() {
-    http POST "$1" /v3/kv/range -d '{"key":"AA==","range_end":"AA=="}'
-    python3 -c 'if True:
-        import base64, itertools, json, sys
-        kvs = sorted((int(kv["create_revision"]), base64.b64decode(kv["key"]).decode(), kv.get("lease"))
-                     for kv in json.load(sys.stdin).get("kvs", []))
-        print(*("=".join("%s:%s" % kv[1:] for kv in same) for _, same in itertools.groupby(kvs, lambda kv: kv[0])))
-        ' <"$dir/body"
+restores_into_running_cluster() { # FILE
+    put_backup 1 "$1"
+    matches "PUT /backup takes ${1##*/}" '^200 .*"keys":' "$status $body"
+    keys=$(number keys)
+    has_keys 1
 }
 
-leases() {
-    http POST "$1" /v3/lease/leases -d '{}'
-    grep -o '"ID":"[-0-9]*"' "$dir/body" | cut -d'"' -f4 | xargs
+restores_into_new_cluster() { # FILE
+    rm -rf "$dir/node.2"
+    check "raftd restore takes it, too" "$raftd" restore -name n2 "$1" "$dir/node.2"
+    run "$raftd" 2
+    equals "and its leases are no keys" "$keys $keys" "$(number_of 2 keys) $(curl -s "localhost:$(port 2)/db/" | wc -l)"
+    has_expected 2 etag
+    has_keys 2
 }
 
-# backups N NAME: in both forms.
-backups() {
-    answers GET "$1" /backup 200
-    mv "$dir/body" "$dir/$2.dump"
+# The way back: a release takes JSON Lines of this version if they have a format that it writes.
+lines_format() { # FILE
+    head -n 1 "$1" | grep -oP '^\{"raftd_backup":\K[0-9]+'
+}
+
+writes_lines_of_the_release() { # N
     answers GET "$1" /backup 200 -H 'Accept: application/x-ndjson'
-    mv "$dir/body" "$dir/$2.ndjson"
+    equals "its JSON Lines have the release's format" "$(lines_format "$asset/backup.ndjson" || echo none)" \
+        "$(lines_format "$dir/body")"
+    check "and are sound" "$raftd" verify "$dir/body"
 }
 
-run "$old" 1
-candidate 1 c 7
-candidate 1 b 8
-candidate 1 a 9
-backups 1 old
-stop 1
+recovers() {
+    rm -rf "$dir/node.2" && mv "$asset/node.2" "$dir"
+    check "raftd recover takes a directory of the release" "$raftd" recover -force-new-cluster "$dir/node.2"
+    run "$raftd" 2
+    [ "$format" -ge $window_format ] || check "the member upgrades its format before it is ready" shows 2 '"format":8'
+    cp "$asset/acked.load" "$dir"
+    check "it has all acknowledged writes" every_acked_is_found 2
+    has_keys 2
+    has_working_users 2
+    stop 2
+}
 
-# ---- old backups in a new cluster ----
-
-run "$new" 3
-for form in dump ndjson; do
-    put_backup 3 "$dir/old.$form"
-    matches "PUT /backup takes one of the old release ($form)" '^200 .*"keys":3,' "$status $body"
-    equals "with the order of its keys" "c:7 b:8 a:9" "$(candidates 3)"
-    answers POST 3 /v3/lease/revoke 200 -d '{"ID":8}'
-    equals "and with leases that work" "c:7 a:9, 7 9" "$(candidates 3), $(leases 3)"
-
-    rm -rf "$dir/node.4"
-    check "raftd restore takes it, too" "$new" restore -name n4 "$dir/old.$form" "$dir/node.4"
-    run "$new" 4
-    equals "with the same result" "c:7 b:8 a:9, 7 8 9" "$(candidates 4), $(leases 4)"
-    look 4 /status
-    equals "and its leases are no keys" 3 "$(number keys)"
-    stop 4
+run "$raftd" 1
+# shellcheck disable=SC2046 # versions have no spaces
+[ $# -gt 0 ] || set -- $(stored_releases)
+for version; do
+    unpack_asset "$version"
+    restores_into_running_cluster "$asset/backup.ndjson"
+    restores_into_new_cluster "$asset/backup.ndjson"
+    writes_lines_of_the_release 2
+    stop 2
+    restores_into_running_cluster "$asset/backup.dump"
+    restores_into_new_cluster "$asset/backup.dump"
+    has_working_users 2
+    stop 2
+    if has_stored_lmdb; then recovers; else skip_part "the directory of $version needs LMDB 0.9"; fi
 done
-
-# ---- the way back ----
-
-answers PUT 3 /db/plain 201 -d 1
-candidate 3 d 256
-long_key=$(printf 'k%.0s' {1..481})
-answers PUT 3 "/db/$long_key" 201 -d 1
-backups 3 long
-rm -rf "$dir/node.4"
-matches "the old release refuses lines with a long key" 'line 1: its format' \
-    "$("$old" restore "$dir/long.ndjson" "$dir/node.4" 2>&1)"
-check "this one reads them" "$new" verify "$dir/long.ndjson"
-answers DELETE 3 "/db/$long_key" 204
-backups 3 new
-check "the old release takes all other lines" "$old" restore -name n4 "$dir/new.ndjson" "$dir/node.4"
-run "$old" 4
-equals "with their leases" "256 7 9" "$(leases 4)"
-equals "and the keys of those" "a:9 c:7 d:256 plain:None" "$(candidates 4 | tr '= ' '\n' | sort | xargs)"
-stop 3
-stop 4
-
-# ---- its directory ----
-
-check "raftd recover takes it" "$new" recover -force-new-cluster "$dir/node.1"
-run "$new" 1
-check "the member upgrades its format before it is ready" shows 1 '"format":8'
-equals "it has the keys and the leases" "c:7 b:8 a:9, 7 8 9" "$(candidates 1), $(leases 1)"
-answers POST 1 /v3/lease/keepalive 200 -d '{"ID":7}'
-matches "a lease of the old release is renewed" '"TTL":"3600"' "$body"
 finish
