@@ -188,7 +188,7 @@ static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t 
 static bool restricts_protocol(struct view key, const yaml_node_t *value)
 {
     if (text_equals_in_any_case(key, "cipher-suites"))
-        return !is_empty(value);
+        return item_count(value) > 0 || scalar_of(value).size > 0;
     if (text_equals_in_any_case(key, "tls-min-version"))
         return text_equals_in_any_case(scalar_of(value), "TLS1.3");
     return false;
@@ -251,7 +251,10 @@ static enum err read_misplaced(struct config *c, const struct flag *flag, const 
         return 0;
     if (flags_get(c->flags, flag->name) == NULL) {
         if (!c->section_has_certificate[side])
-            return why_set(why, ERR_INVALID, "%s has no effect at the top level: move it into %s, or remove it",
+            return why_set(why, ERR_INVALID,
+                           "%s has no effect at the top level: move it into %s with ALL other TLS settings, above all "
+                           "client-cert-auth and trusted-ca-file; there they have no prefix peer-, and a revocation "
+                           "list needs the command line",
                            flag->name, section_names[side]);
         c->flags->misplaced = flag->name;
     }

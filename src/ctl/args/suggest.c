@@ -25,7 +25,7 @@ static const struct {
     {"user rm", "user remove"},
     {"user del", "user remove"},
     {"user delete", "user remove"},
-    {"user checks", "auth enable"},
+    {"user checks", "auth"},
     {"user passwd", "user rotate"},
     {"user grant-role", "user grant"},
     {"user revoke-role", "user revoke"},
@@ -146,6 +146,8 @@ enum option_id suggest_option(struct view name, const struct subcommand *s)
 {
     enum option_id meant = OPTION_NONE;
 
+    if (view_equal(name, view_of_text("h")))
+        return OPTION_HELP;
     if (name.size < SUGGEST_LETTERS_MIN)
         return OPTION_NONE;
     for (size_t i = 0; i < countof(other_options); i++)

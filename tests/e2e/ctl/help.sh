@@ -44,7 +44,8 @@ user remvoe web|user remove
 user delete web|user remove
 user passwd web|user rotate
 auth on|auth enable
-user checks on|auth enable
+user checks off|auth
+-h|-help
 auth disabel|auth disable
 user limit web -write_bytes 1M|-write-bytes
 snapshot restore a|restore

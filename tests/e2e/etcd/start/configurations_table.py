@@ -205,7 +205,7 @@ ROWS = [
         file=SECTION + "trusted-ca-file:\nclient-cert-auth: false\n"),
     Row("top-level keys do not extend the section", urls=tls(EVERYONE), conditions=NO_EFFECT,
         file="trusted-ca-file: ca.pem\n" + FILE_HTTPS + "client-transport-security: {" + FILES + "}\n"),
-    Row("top-level keys without a section", urls=None, refusal="move it into client-transport-security",
+    Row("top-level keys without a section", urls=None, refusal="client-transport-security with ALL other",
         file=FILE_HTTPS + "cert-file: server.pem\nkey-file: server.key\ntrusted-ca-file: ca.pem\n"),
     Row("top-level keys with http URLs", raftd=None, manual="raftd does not start if the top level",
         refusal="move it into client-transport-security", file="client-cert-auth: true\n"),
@@ -214,7 +214,7 @@ ROWS = [
           file=SECTION.replace("}", f", {key}: {value}}}") + "tls-min-version: TLS1.2\n")
       for key, value in (("tls-min-version", "TLS1.3"), ("cipher-suites", "[TLS_RSA_WITH_AES_128_CBC_SHA]"))),
     Row("default protocol in the section", urls=tls(SIGNED), conditions=NO_EFFECT,
-        file=SECTION.replace("}", ", tls-min-version: TLS1.2, cipher-suites: }")),
+        file=SECTION.replace("}", ", tls-min-version: TLS1.2, cipher-suites: []}")),
     Row("repeated section", urls=tls(SIGNED), file="client-transport-security: {auto-tls: true}\n" + SECTION),
     Row("leftovers", urls=tls(SIGNED), conditions=NO_EFFECT,
         file=FILE_HTTPS + "debug: false\nlog-package-levels:\nlog-output: [default]\nproxy: 'off'\ndiscovery:\n"
