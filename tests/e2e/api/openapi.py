@@ -185,6 +185,8 @@ def many_keys():
     expect(any(line.get("expired") for line in watch), "the watch reports no expiry")
     watch = call("listKeys", watch=True, since=seen, details=True).body
     expect(any(line.get("ttl_ms") for line in watch), "the watch has no details")
+    watch = call("listKeys", watch=True, since=seen, details=True, raftd_users="included").body
+    expect(any(line.get("auth_state") for line in watch), "the watch has no state of the users")
 
 
 def history():
