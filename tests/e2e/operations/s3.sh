@@ -171,5 +171,5 @@ offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -unencrypted 
 offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -unencrypted use -cluster 7 drill.dump
 rm drill/*-drill.dump
 touch drill/20270102T120000Z-c8-r0000000000000902-r0000000000000902-20270102T120000.000Z-k3.dump
-offsite 1 "$rivals" fetch -remote "$dir/drill" -before 2027-01-02T12:00:00.001Z drill.dump
+offsite 1 "$rivals" fetch -remote "$dir/drill" -before 2027-01-02T12:00:00.000Z drill.dump
 finish
