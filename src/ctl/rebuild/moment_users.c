@@ -15,7 +15,7 @@ struct search {
     struct catalogue *catalogue;
     const struct archive_name *base;
     struct archive_point moment; /* its revision is at least that of `base` */
-    uint64_t end_revision;       /* the series has no later one */
+    uint64_t end_revision;       /* of the period */
     raft_index last_index;       /* no later entry precedes the moment */
     struct moment_users users;
     struct bytes text; /* the parts of a step so far */
@@ -81,7 +81,7 @@ static bool is_past_moment(const struct search *s, struct archive_point point)
 {
     if (point.revision < s->moment.revision)
         return false;
-    return point.time_ms > s->moment.time_ms || point.revision == s->end_revision;
+    return point.time_ms > s->moment.time_ms || point.revision >= s->end_revision;
 }
 
 static void take_checkpoint(struct search *s, const struct checkpoint *c)
@@ -159,6 +159,19 @@ static void read_files(struct search *s, size_t later_base)
     }
 }
 
+static uint64_t find_end_revision(const struct catalogue *c, size_t base)
+{
+    const struct periods periods = catalogue_periods(c);
+    const struct period *p = periods.all;
+
+    while (p->last_base < base)
+        p++;
+
+    const uint64_t end_revision = p->end.revision;
+    free(periods.all);
+    return end_revision;
+}
+
 /* If the archive says nothing about users, the archiver may not read them, or there are none. */
 static bool is_silent_about_users(const struct search *s, const struct dump_header *base, size_t later_base)
 {
@@ -178,10 +191,7 @@ struct moment_users moment_users_find(struct catalogue *c, struct rebuild_plan p
     s.users.is_certain = plan.revision <= s.base->last.revision && plan.time_ms <= s.base->last.time_ms;
     if (s.users.is_certain)
         return s.users;
-    for (const struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {
-        if (is_usable(&s, e))
-            s.end_revision = MAX(s.end_revision, e->reach.revision);
-    }
+    s.end_revision = find_end_revision(c, plan.base);
     s.last_index = plan.time_ms != 0 ? s.end_revision : plan.revision;
 
     const size_t later_base = find_later_base(&s, plan.base);

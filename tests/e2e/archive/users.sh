@@ -63,6 +63,12 @@ moment large
 ctl user add intruder admin -out intruder.token 2>/dev/null
 is_archived
 end_archiver TERM
+cp -r "$archive" cut
+open=(cut/*-open.jsonl)
+rm "${open[0]}"
+touch "${open[0]%-r*}-r0000000000099999-open.jsonl"
+gives 1 'nearest earlier moment' backup -archive cut none.dump
+gives 0 saved backup -archive cut -before "${said##* }" nearest.dump
 start_archiver -token-file ops.token
 eventually "a new archiver takes a base after changes of users" 10 has_bases 2
 export RAFTCTL_TOKEN_FILE=ops.token
