@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -106,6 +107,13 @@ void catalogue_remove(struct catalogue *c, const struct archive_name *name)
 bool catalogue_series_has_ended(const struct catalogue *c, const struct archive_name *name)
 {
     return !archive_name_shares_series(&c->entries[c->count - 1].name, name);
+}
+
+int catalogue_open_file(const struct catalogue *c, const struct catalogue_entry *e)
+{
+    if (e->fd >= 0)
+        return dup(e->fd);
+    return open(archive_name_path(c->directory, &e->name).text, O_RDONLY | O_CLOEXEC);
 }
 
 void catalogue_clear(struct catalogue *c)

@@ -38,6 +38,8 @@ struct catalogue_entry *catalogue_find(struct catalogue *c, const struct archive
 void catalogue_remove(struct catalogue *c, const struct archive_name *name);
 /* Returns whether a later series than that of `name` has begun. */
 bool catalogue_series_has_ended(const struct catalogue *c, const struct archive_name *name);
+/* Returns a new descriptor for reading the file, or -1 with errno set. */
+int catalogue_open_file(const struct catalogue *c, const struct catalogue_entry *e);
 void catalogue_clear(struct catalogue *c);
 
 /* Why the moments before a period are missing. */

@@ -139,13 +139,13 @@ static void object_to_leases(const struct arguments *args, uint64_t count)
                                  count, text_plural(count), output_time(REBUILD_GUESSED_TTL_MS / 1000).text);
 }
 
-static enum attempt write_backup(struct catalogue *c, struct rebuild_plan plan, const struct arguments *args,
-                                 struct rebuilt *out)
+static enum attempt write_backup(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
+                                 const struct arguments *args, struct rebuilt *out)
 {
     const struct rebuild_options options = {.scope = args->keys_only ? BACKUP_OF_KEYS : BACKUP_WITH_USERS,
                                             .may_guess_leases = consent_is_forced(args, PROBLEM_INCOMPLETE)};
 
-    switch (rebuild_backup(c, plan, options, args->operands[0], out)) {
+    switch (rebuild_backup(c, period, plan, options, args->operands[0], out)) {
     case REBUILD_SAVED:
         return ATTEMPT_SAVED;
     case REBUILD_CORRUPT:
@@ -187,7 +187,7 @@ static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choi
     if (proof_results_warn(c, plan))
         consent_object_unless_forced(args, PROBLEM_UNVERIFIED, "choose a moment that -verify lists as proven");
     consent_exit_if_objected();
-    return write_backup(c, plan, args, out);
+    return write_backup(c, choice->period, plan, args, out);
 }
 
 static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,

@@ -2,7 +2,6 @@
 
 #include <err.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -63,7 +62,7 @@ static void check_with(struct catalogue *c, size_t entry,
 {
     struct catalogue_entry *e = &c->entries[entry];
     const struct path path = archive_name_path(c->directory, &e->name);
-    const int fd = e->fd >= 0 ? dup(e->fd) : open(path.text, O_RDONLY | O_CLOEXEC);
+    const int fd = catalogue_open_file(c, e);
     struct change_file file;
 
     if (fd < 0 && errno == EACCES)

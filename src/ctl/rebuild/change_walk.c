@@ -2,7 +2,6 @@
 
 #include <err.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -44,10 +43,7 @@ static void open_file(struct change_walk *w, size_t entry)
         return;
     close_file(w);
     w->open_entry = entry;
-    if (e->fd >= 0)
-        w->fd = dup(e->fd);
-    else
-        w->fd = open(archive_name_path(w->catalogue->directory, &e->name).text, O_RDONLY | O_CLOEXEC);
+    w->fd = catalogue_open_file(w->catalogue, e);
 }
 
 /* `valid` is the last valid checkpoint. A file that fails twice is given up, so retries end. */

@@ -1,6 +1,5 @@
 #include "ctl/rebuild/moment_users.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -105,8 +104,7 @@ static void take_checkpoint(struct search *s, const struct checkpoint *c)
 
 static void read_file(struct search *s, const struct catalogue_entry *e)
 {
-    const struct path path = archive_name_path(s->catalogue->directory, &e->name);
-    const int fd = e->fd >= 0 ? dup(e->fd) : open(path.text, O_RDONLY | O_CLOEXEC);
+    const int fd = catalogue_open_file(s->catalogue, e);
     enum change_file_item item = ITEM_CHANGE;
     struct change_file file;
 
@@ -159,19 +157,6 @@ static void read_files(struct search *s, size_t later_base)
     }
 }
 
-static uint64_t find_end_revision(const struct catalogue *c, size_t base)
-{
-    const struct periods periods = catalogue_periods(c);
-    const struct period *p = periods.all;
-
-    while (p->last_base < base)
-        p++;
-
-    const uint64_t end_revision = p->end.revision;
-    free(periods.all);
-    return end_revision;
-}
-
 /* If the archive says nothing about users, the archiver may not read them, or there are none. */
 static bool is_silent_about_users(const struct search *s, const struct dump_header *base, size_t later_base)
 {
@@ -180,18 +165,19 @@ static bool is_silent_about_users(const struct search *s, const struct dump_head
     return !auth_metadata_is_used(&base->metadata.auth) && s->users.index == base->position.index;
 }
 
-struct moment_users moment_users_find(struct catalogue *c, struct rebuild_plan plan, const struct dump_header *base)
+struct moment_users moment_users_find(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
+                                      const struct dump_header *base)
 {
     struct search s = {.catalogue = c,
                        .base = &c->entries[plan.base].name,
                        .moment = {MAX(plan.revision, base->position.index), plan.time_ms},
+                       .end_revision = period->end.revision,
                        .users = {.auth = base->metadata.auth, .index = base->position.index},
                        .text.limit = BYTES_NO_LIMIT};
 
     s.users.is_certain = plan.revision <= s.base->last.revision && plan.time_ms <= s.base->last.time_ms;
     if (s.users.is_certain)
         return s.users;
-    s.end_revision = find_end_revision(c, plan.base);
     s.last_index = plan.time_ms != 0 ? s.end_revision : plan.revision;
 
     const size_t later_base = find_later_base(&s, plan.base);

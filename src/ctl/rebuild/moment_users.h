@@ -21,7 +21,8 @@ struct moment_users {
 
 /* `base` is the header of the plan's base backup. An unreadable file only leaves the result
  * uncertain, so verify the plan's files first. */
-struct moment_users moment_users_find(struct catalogue *c, struct rebuild_plan plan, const struct dump_header *base);
+struct moment_users moment_users_find(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
+                                      const struct dump_header *base);
 /* Encodes the users section, from that of `base` and the changed records. Returns whether it
  * matches u->auth. */
 bool moment_users_encode(const struct moment_users *u, struct reader *base, struct dump_encoder *encoder);

@@ -98,8 +98,8 @@ static enum rebuild_end write_backup(struct writing *w, struct merge *m, const c
     return end;
 }
 
-enum rebuild_end rebuild_backup(struct catalogue *c, struct rebuild_plan plan, struct rebuild_options options,
-                                const char *target, struct rebuilt *out)
+enum rebuild_end rebuild_backup(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
+                                struct rebuild_options options, const char *target, struct rebuilt *out)
 {
     const struct path temporary = path_add(dir_temporary(), "/raftctl");
     struct merge *m = merge_open(c, plan, backup_goes_to_stdout(target) ? temporary.text : target);
@@ -107,7 +107,7 @@ enum rebuild_end rebuild_backup(struct catalogue *c, struct rebuild_plan plan, s
     if (m == NULL)
         return REBUILD_CORRUPT;
 
-    struct moment_users users = moment_users_find(c, plan, &m->base.in->header);
+    struct moment_users users = moment_users_find(c, period, plan, &m->base.in->header);
     struct writing w = {.base = m->base.in, .users = &users, .options = options, .piece.limit = BYTES_NO_LIMIT};
     const bool lacks_users = options.scope == BACKUP_WITH_USERS && !users.is_certain;
     const enum rebuild_end end = lacks_users ? REBUILD_LACKS_USERS : write_backup(&w, m, target);

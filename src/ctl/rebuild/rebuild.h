@@ -35,7 +35,7 @@ enum rebuild_end {
     REBUILD_LACKS_LEASES /* out->guessed_leases has their number */
 };
 /* Only REBUILD_SAVED changes the file `target`. The function exits on a local error. */
-enum rebuild_end rebuild_backup(struct catalogue *c, struct rebuild_plan plan, struct rebuild_options options,
-                                const char *target, struct rebuilt *out);
+enum rebuild_end rebuild_backup(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
+                                struct rebuild_options options, const char *target, struct rebuilt *out);
 
 #endif
