@@ -88,6 +88,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_txn.h \
 	src/store/kv/kv_write_txn.c \
 	src/store/kv/limits.h \
+	src/store/kv/queue/adjacency.c \
+	src/store/kv/queue/adjacency.h \
 	src/store/kv/queue/kv_merge.c \
 	src/store/kv/queue/kv_queue.c \
 	src/store/kv/queue/queue.c \

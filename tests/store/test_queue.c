@@ -108,13 +108,21 @@ static void apply_steps(const struct txn_step *steps, unsigned count)
     bytes_clear(&encoded);
 }
 
+/* Lets a test queue adjacent keys without a commit after every few of them. */
+static void forget_runs(void)
+{
+    store->open.adjacency = (struct adjacency){};
+}
+
 static void set(unsigned i, size_t size)
 {
+    forget_runs();
     apply((struct command){.op = COMMAND_SET, .key = key_of(i), .value = value_of(size)});
 }
 
 static void erase(unsigned i)
 {
+    forget_runs();
     apply((struct command){.op = COMMAND_DELETE, .key = key_of(i)});
 }
 
@@ -277,6 +285,19 @@ static size_t random_size(void)
     return random_below(random_below(300) == 0 ? 2 * KV_QUEUE_VALUE_MAX : limits[random_below(8)]);
 }
 
+/* One transaction changes `count` keys, from number `first` on in steps of `stride`. */
+static void change_keys(enum txn_kind kind, unsigned first, unsigned count, unsigned stride)
+{
+    bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
+
+    for (unsigned n = 0; n < count; n++) {
+        const struct view value = kind == TXN_PUT ? value_of(100) : view_of(NULL, 0);
+
+        txn_append(&encoded, &(struct txn_step){.kind = kind, .key = key_of(first + n * stride), .value = value});
+    }
+    apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&encoded)});
+}
+
 static void write_at_random(void)
 {
     const unsigned i = random_below(random_below(2) == 0 ? KEYS / 20 : KEYS + 100);
@@ -321,6 +342,10 @@ static void write_at_random(void)
                                         put,
                                         read},
                     6);
+        break;
+    case 11:
+        if (random_below(8) == 0)
+            change_keys(random_below(3) == 0 ? TXN_DELETE : TXN_PUT, i, 1 + random_below(60), 1 + random_below(3));
         break;
     case 9:
         apply_steps((struct txn_step[]){put, read}, 2);
@@ -425,6 +450,61 @@ START_TEST(each_format_queues_only_what_its_release_reads)
     commit();
 
     ck_assert_uint_eq(queued(), expected[_i]);
+}
+END_TEST
+
+/* The keys below KEYS whose numbers are multiples of 4 are missing. */
+static const struct batch {
+    const char *name;
+    enum txn_kind kind;
+    unsigned first, count, stride;
+    unsigned entries; /* each begins where the last one has ended */
+    unsigned queued;
+} batches[] = {
+    {"scattered creations", TXN_PUT, 0, 200, 8, 1, 200},
+    {"scattered updates", TXN_PUT, 1, 200, 8, 1, 200},
+    {"scattered deletions", TXN_DELETE, 1, 200, 8, 1, 200},
+    {"a sorted import", TXN_PUT, KEYS, 200, 1, 1, KV_ADJACENT_CHANGES},
+    {"a sorted import in small entries", TXN_PUT, KEYS, 2, 1, 100, KV_ADJACENT_CHANGES},
+    {"a sorted import over existing keys", TXN_PUT, 100, 200, 1, 1, KV_ADJACENT_CHANGES},
+    {"adjacent deletions", TXN_DELETE, 100, 200, 1, 1, KV_ADJACENT_CHANGES},
+};
+
+static void open_with_gaps(uint64_t max_size)
+{
+    open_both(FORMAT_QUEUED, max_size);
+    change_keys(TXN_DELETE, 0, KEYS / 4, 4);
+    drain();
+}
+
+START_TEST(only_long_runs_of_adjacent_keys_bypass_the_queue)
+{
+    const struct batch b = batches[_i];
+
+    open_with_gaps(SMALL_QUOTA);
+
+    for (unsigned n = 0; n < b.entries; n++)
+        change_keys(b.kind, b.first + n * b.count * b.stride, b.count, b.stride);
+
+    ck_assert_msg(store->open.state.queue.count == b.queued, "%s: %llu", b.name,
+                  (unsigned long long)store->open.state.queue.count);
+    commit();
+    compare_and_close(open_readers());
+}
+END_TEST
+
+/* Like time series under several prefixes. */
+START_TEST(interleaved_runs_bypass_the_queue)
+{
+    const unsigned runs = 4;
+
+    open_with_gaps(SMALL_QUOTA);
+
+    for (unsigned n = 0; n < 100; n++)
+        change_keys(TXN_PUT, n, runs, KEYS / runs);
+
+    ck_assert_uint_le(store->open.state.queue.count, 2 * runs * KV_ADJACENT_CHANGES); /* some start again */
+    commit();
 }
 END_TEST
 
@@ -570,16 +650,40 @@ START_TEST(a_tight_disk_drains_the_queue)
 }
 END_TEST
 
-START_TEST(a_full_queue_is_bypassed)
+/* Writes several times the queue's limit in one transaction, and returns the number of writes that
+ * were not queued. */
+static unsigned overfill_queue(void)
 {
-    open_both(FORMAT_QUEUED, SMALL_QUOTA / 4);
+    unsigned bypassed = 0;
 
-    for (unsigned i = 0; i < KEYS; i++)
-        set(i, 500);
+    for (unsigned n = 0; n < 2 * KEYS; n++) {
+        const uint64_t end = store->open.txn != NULL ? store->open.state.queue.end : store->state.queue.end;
 
-    ck_assert_uint_lt(store->open.state.queue.count, KEYS / 2);
+        set(n * 7 % KEYS, 500);
+        bypassed += store->open.state.queue.end == end;
+        ck_assert_uint_le(kv_queue_length(&store->open.state.queue, store->open.queue.index),
+                          store->open.queue_limit + KV_QUEUE_VALUE_MAX);
+    }
     commit();
     compare_and_close(open_readers());
+    return bypassed;
+}
+
+START_TEST(the_merge_keeps_pace_with_a_transaction_that_would_overfill_the_queue)
+{
+    open_both(FORMAT_QUEUED, SMALL_QUOTA / 2);
+
+    ck_assert_uint_eq(overfill_queue(), 0);
+}
+END_TEST
+
+START_TEST(a_full_queue_is_bypassed_if_the_disk_has_no_space_for_the_merge)
+{
+    open_both(FORMAT_QUEUED, SMALL_QUOTA / 2);
+    set(0, 500);
+    store->disk_free = 0;
+
+    ck_assert_uint_gt(overfill_queue(), KEYS / 2);
 }
 END_TEST
 
@@ -766,11 +870,13 @@ START_TEST(a_merge_writes_no_more_than_admission_keeps_free)
     commit();
     store->merge.debt = UINT32_MAX;
     set(1, 20);
+    store->disk_free = 2 * KV_DISK_NEAR_BYTES;
+    const uint64_t budget = kv_merge_budget(store);
 
     before = io_counter("wchar:");
     (void)calls_of_commit(store);
 
-    ck_assert_uint_le(io_counter("wchar:") - before, KV_MERGE_COMMIT_MAX + KV_DISK_RESERVE / 2);
+    ck_assert_uint_le(io_counter("wchar:") - before, budget + KV_DISK_RESERVE / 2);
     ck_assert_uint_gt(queued(), 0);
     commit();
 }
@@ -1121,7 +1227,10 @@ static void add(TCase *t)
     tcase_add_test(t, a_corrupt_key_does_not_let_a_creation_overtake_rows);
     tcase_add_test(t, a_restore_makes_the_queue_obsolete);
     tcase_add_test(t, a_tight_disk_drains_the_queue);
-    tcase_add_test(t, a_full_queue_is_bypassed);
+    tcase_add_loop_test(t, only_long_runs_of_adjacent_keys_bypass_the_queue, 0, (int)countof(batches));
+    tcase_add_test(t, interleaved_runs_bypass_the_queue);
+    tcase_add_test(t, the_merge_keeps_pace_with_a_transaction_that_would_overfill_the_queue);
+    tcase_add_test(t, a_full_queue_is_bypassed_if_the_disk_has_no_space_for_the_merge);
     tcase_add_test(t, a_few_hot_keys_keep_the_queue_short);
     tcase_add_loop_test(t, a_reader_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));
     tcase_add_loop_test(t, an_entry_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));

@@ -9,6 +9,7 @@
 #include "store/kv/kv_store.h"
 #include "store/kv/kv_tables.h"
 #include "store/kv/limits.h"
+#include "store/kv/queue/adjacency.h"
 #include "store/kv/queue/queue_cursor.h"
 #include "store/lmdb/env.h"
 #include "wire/content.h"
@@ -157,7 +158,9 @@ struct kv_store {
         struct queue_cursor keys; /* at the key of the last lookup */
         bool is_index_pinned;     /* true if readers keep too many versions of the index */
         uint64_t queue_limit;     /* the length at which the queue is full */
+        struct adjacency adjacency;
         struct kv_merge merge;
+        uint64_t merged_bytes; /* of the pages that the merge has written, approximately */
         struct kv_row_reader row_reader;
         struct kv_row_writer row_writer;
     } open; /* the open transaction; for the applier only */
@@ -249,6 +252,8 @@ enum err kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *s
 /* Writes a record like kv_record_set, and also updates the lease index. Returns ERR_EXISTS unless
  * the key is greater than all existing keys. */
 enum err kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
+/* Deletes a row that the caller has seen. It does not update the lease index. */
+enum err kv_record_delete(struct key_cursor *records, struct view key);
 /* Writes a record under the LMDB key `key` with env_put, and adds its hash to *sum. */
 int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
 /* The header of a stored value, which precedes the client's bytes. */
@@ -293,6 +298,9 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change);
 
 /* ---- kv_merge.c ---- */
 
+/* If the queue is nearly full, merges several times the weight of a write that has just ended. Like
+ * the write, it invalidates the cursors and all views. */
+enum err kv_merge_if_crowded(struct kv_store *s, const struct key_change *written);
 /* Merges the part of the queue that is due, and writes the rest to LMDB. Call it before committing
  * a transaction that has entries. In a transaction without entries, it merges one slice. */
 enum err kv_merge(struct kv_store *s);

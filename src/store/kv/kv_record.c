@@ -242,6 +242,17 @@ enum err kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t
     return err == 0 && is_indexed(r) ? add_to_index(&c->index, r->lease, r->key) : err;
 }
 
+enum err kv_record_delete(struct key_cursor *records, struct view key)
+{
+    const enum err err = key_cursor_find(records, key);
+
+    if (err == ERR_NOT_FOUND)
+        return ERR_CORRUPT;
+    if (err != 0)
+        return err;
+    return key_cursor_delete(records);
+}
+
 enum err kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
 {
     const uint8_t *bytes = data->mv_data;

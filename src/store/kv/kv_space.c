@@ -83,7 +83,7 @@ uint64_t kv_spare_disk(const struct kv_store *s)
 
 uint64_t kv_merge_budget(const struct kv_store *s)
 {
-    return MIN(minus(possible_growth(s), KV_DISK_RESERVE) / KV_MERGE_DISK_PART, KV_MERGE_COMMIT_MAX);
+    return minus(possible_growth(s), KV_DISK_RESERVE) / KV_MERGE_DISK_PART;
 }
 
 /* The space that writes must leave for the merges that may run before they are applied. */

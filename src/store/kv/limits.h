@@ -107,10 +107,8 @@ constexpr unsigned KV_PIECE_PAGES_MAX = 16;
 /* Records weigh their size, but at least this many bytes each. That limits the queue to under a
  * million records. */
 constexpr unsigned KV_QUEUE_RECORD_WEIGHT = 560;
-/* The weight of a current creation or deletion. They slow reads down more than updates do. */
-constexpr unsigned KV_QUEUE_KEY_WEIGHT = 2048;
-/* Maximum total weight of the queue's records. Further writes go directly to the table. A longer
- * queue would put more updates into each page, but startup has to read all of it. */
+/* Maximum total weight of the queue's records. A longer queue would put more updates into each
+ * page, but startup has to read all of it. */
 constexpr unsigned KV_QUEUE_MAX = 512 << 20;
 /* The queue takes at most 1/KV_QUEUE_SPACE_PART of the unused quota, and of the free disk space
  * beyond KV_DISK_NEAR_BYTES. */
@@ -121,9 +119,11 @@ constexpr unsigned KV_QUEUE_STORE_FACTOR = 4;
 /* Size of the largest value that is queued, or is replaced by a queued one, in bytes. A larger
  * value is not worth writing twice, and its space should be counted and freed at once. */
 constexpr unsigned KV_QUEUE_VALUE_MAX = 32 << 10;
-/* An entry's creations and deletions are queued only among its first so many changes. Those of a
- * larger entry are mostly adjacent, and a large deletion should free its space at once. */
-constexpr unsigned KV_QUEUE_ENTRY_KEYS = 16;
+/* Number of changes to adjacent keys after which the rest of their run goes directly to the table
+ * (queue/adjacency.h). A shorter run would not pay for the pages that lead to its leaf. */
+constexpr unsigned KV_ADJACENT_CHANGES = 16;
+/* Number of such runs that a transaction can follow at the same time, at best. */
+constexpr unsigned KV_ADJACENT_RUNS = 512;
 /* Number of adjacent queued deletions that are merged at once, so that no scan skips more. */
 constexpr unsigned KV_QUEUE_DELETED_RUN = 32;
 /* Number of obsolete index items that a cursor steps over before it searches for the end of their
@@ -149,9 +149,14 @@ constexpr unsigned KV_MERGE_SLICE = 256 << 10;
 /* Minimum weight that a commit with entries merges. Smaller merges would fragment the file while
  * the load is light, and larger ones would make some commits much slower than others. */
 constexpr unsigned KV_MERGE_COMMIT_MIN = 64 << 10;
-/* Maximum bytes of pages that one commit writes for the merge, approximately. */
-constexpr unsigned KV_MERGE_COMMIT_MAX = 8 << 20;
-/* A commit's merge also takes at most 1/KV_MERGE_DISK_PART of the free disk space. */
+/* The length, in percent of the limit, above which the queue is crowded. A steady load levels off
+ * below it. */
+constexpr unsigned KV_MERGE_CROWDED_PERCENT = 90;
+/* In a crowded queue, each write also merges a multiple of its weight. That multiple rises from 0
+ * to this number as the queue fills, so that all of the queue is merged before it overflows. */
+constexpr unsigned KV_MERGE_CROWDED_FACTOR = 32;
+/* The pages that one transaction writes for the merge take at most about 1/KV_MERGE_DISK_PART of
+ * the free disk space. */
 constexpr unsigned KV_MERGE_DISK_PART = 64;
 /* Number of commits for whose merges admission keeps space free. A merge frees about as much as it
  * writes, but LMDB reuses those pages only two commits later. */
@@ -163,6 +168,10 @@ constexpr unsigned KV_MERGE_SEARCH_KEYS = 256;
 /* Maximum weight of the obsolete records that a commit drops, as a multiple of the weight that it
  * writes or merges. */
 constexpr unsigned KV_MERGE_DROPPED_FACTOR = 2;
+
+static_assert(100 * 100 / KV_MERGE_FULL_PERCENT < KV_MERGE_CROWDED_PERCENT, "a steady load does not crowd the queue");
+static_assert((100 - KV_MERGE_CROWDED_PERCENT) * KV_MERGE_CROWDED_FACTOR / 2 > 100,
+              "a crowded queue is merged before it is full");
 
 /* ---- changes that are not published yet ---- */
 

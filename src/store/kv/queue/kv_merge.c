@@ -6,8 +6,10 @@
  * records leave the queue from its beginning.
  *
  * Each write adds to a debt, which the merge pays. The fuller the queue, the more a write adds. If
- * all writes go to different keys, the merge keeps pace when the queue is five sixths full. The
- * pages that a commit writes for the merge are limited by kv_merge_budget, whatever the debt.
+ * all writes go to different keys, the merge keeps pace when the queue is five sixths full. Each
+ * commit pays its whole debt, so writers advance at the pace of the merge. A very large entry, or a
+ * change of the load, can still crowd the queue. The debt then rises steeply, and is paid between
+ * the writes. Only the free disk space limits the merge of a transaction (kv_merge_budget).
  *
  * A creation may take more space in the table than in the queue. On a full disk it therefore moves
  * to the end of the queue instead, so that the records behind it can still free their space. */
@@ -200,17 +202,6 @@ static enum err put_row(struct key_cursor *c, const struct slice_record *r)
     return 0;
 }
 
-static enum err delete_row(struct key_cursor *c, struct view key)
-{
-    const enum err err = key_cursor_find(c, key);
-
-    if (err == ERR_NOT_FOUND) /* the sweep has just seen the row */
-        return ERR_CORRUPT;
-    if (err != 0)
-        return err;
-    return key_cursor_delete(c);
-}
-
 static enum err write_slice(struct kv_store *s, const struct slice *slice)
 {
     struct view rest = view_of(slice->records.data, slice->size);
@@ -224,7 +215,7 @@ static enum err write_slice(struct kv_store *s, const struct slice *slice)
         if (r.value.size > 0)
             err = put_row(&s->open.cursors.records, &r);
         else
-            err = delete_row(&s->open.cursors.records, r.key);
+            err = kv_record_delete(&s->open.cursors.records, r.key);
         kv_count_step(s);
     }
     return err;
@@ -333,30 +324,66 @@ static uint64_t debt_of_writes(const struct kv_store *s, uint64_t written)
     return written * percent / 100;
 }
 
-/* A commit without entries may fail, so it can try a little more than admission has counted. But it
- * must not fail while it has history to delete, since that frees space. */
-static uint64_t budget_of(const struct kv_store *s, bool has_entries)
+static uint64_t budget_left(const struct kv_store *s)
 {
     const uint64_t counted = kv_merge_budget(s);
 
-    if (has_entries || s->needs_trim)
-        return counted;
-    return MAX(counted, KV_MERGE_COMMIT_MIN);
+    return counted - MIN(s->open.merged_bytes, counted);
+}
+
+static struct merging merging_of(struct kv_store *s)
+{
+    /* On a tight disk only adjacent updates are merged, so the oldest pieces are freed at once. */
+    return (struct merging){.store = s,
+                            .progress = &s->open.merge,
+                            .budget = budget_left(s),
+                            .search = s->open.is_disk_tight ? 1 : KV_MERGE_SEARCH_KEYS,
+                            .is_disk_full = kv_merge_budget(s) == 0};
+}
+
+/* Returns 0 unless the queue is crowded. */
+static uint64_t debt_of_crowding(const struct kv_store *s, uint64_t written)
+{
+    const uint64_t length = kv_queue_length(&s->open.state.queue, s->open.queue.index);
+    const uint64_t limit = s->open.queue_limit;
+    const uint64_t crowded = limit * KV_MERGE_CROWDED_PERCENT / 100;
+
+    if (length <= crowded || limit == 0)
+        return 0;
+    return written * KV_MERGE_CROWDED_FACTOR * (MIN(length, limit) - crowded) / (limit - crowded);
+}
+
+enum err kv_merge_if_crowded(struct kv_store *s, const struct key_change *written)
+{
+    const uint64_t size = QUEUE_RECORD_HEAD + RECORD_HEAD + written->record.key.size + written->record.value.size;
+    const uint64_t debt = debt_of_crowding(s, kv_queue_weight(MIN(size, KV_QUEUE_VALUE_MAX), 1));
+    struct merging m = merging_of(s);
+    const uint64_t budget = m.budget;
+
+    if (debt == 0 || budget == 0)
+        return 0;
+    m.progress->debt += debt;
+    if (m.progress->debt < KV_MERGE_COMMIT_MIN)
+        return 0;
+    m.droppable = KV_MERGE_DROPPED_FACTOR * m.progress->debt;
+    const enum err err = pay_debt(&m);
+
+    s->open.merged_bytes += budget - m.budget;
+    return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 enum err kv_merge(struct kv_store *s)
 {
     const bool has_entries = s->open.state.applied.index > s->state.applied.index;
     const uint64_t written = kv_queue_weight(s->open.bytes, s->open.changes);
-    /* On a tight disk only adjacent updates are merged, so the oldest pieces are freed at once. */
-    struct merging m = {.store = s,
-                        .progress = &s->open.merge,
-                        .budget = budget_of(s, has_entries),
-                        .search = s->open.is_disk_tight ? 1 : KV_MERGE_SEARCH_KEYS,
-                        .is_disk_full = kv_merge_budget(s) == 0};
+    struct merging m = merging_of(s);
     struct queued oldest;
     enum err err = 0;
 
+    /* A commit without entries may fail, so it can try a little more than admission has counted.
+     * But it must not fail while it has history to delete, since that frees space. */
+    if (!has_entries && !s->needs_trim)
+        m.budget = MAX(m.budget, KV_MERGE_COMMIT_MIN);
     if (s->open.state.queue.end == s->state.queue.begin) /* it was empty, and nothing was added */
         return 0;
     if (s->open.state.queue.count == 0 || s->open.is_index_pinned)

@@ -1,9 +1,11 @@
 /* kv_queue.c -- decides which writes go to the update queue (queue.h), and writes the others
  * to the table of keys.
  *
- * A write that finds the queue full goes directly to the table, so no entry has to wait for the
- * merge. The queue's limit is a share of the free space, and falls to 0 well before the disk or the
- * quota is exhausted. */
+ * A write is queued unless the table is cheaper: for a large value, or in a run of adjacent keys.
+ *
+ * The queue's limit is a share of the free space, and falls to 0 well before the disk or the quota
+ * is exhausted. A write that finds the queue full goes to the table, so that no entry can fail.
+ * While the disk has space for the merge, that keeps the queue below its limit (kv_merge.c). */
 #include <sys/param.h>
 
 #include "base/check.h"
@@ -18,10 +20,9 @@ uint64_t kv_queue_weight(uint64_t bytes, uint64_t records)
 uint64_t kv_queue_length(const struct queue_extent *extent, const struct queue_index *index)
 {
     const uint64_t of_records = kv_queue_weight(extent->end - extent->begin + extent->deleted.bytes, extent->count);
-    const uint64_t of_keys = (extent->created.keys + extent->deleted.keys) * KV_QUEUE_KEY_WEIGHT;
     const uint64_t of_index = KV_QUEUE_MAX / KV_QUEUE_INDEX_MAX * queue_index_bytes(index);
 
-    return MAX(MAX(of_records, of_keys), of_index);
+    return MAX(of_records, of_index);
 }
 
 static uint64_t limit_of(const struct kv_store *s)
@@ -84,8 +85,6 @@ static bool is_queued(const struct kv_store *s, const struct key_change *change)
     const bool is_update = has_row && change->kind == KEY_SET;
 
     if (!is_update && s->state.metadata.format < FORMAT_QUEUED)
-        return false;
-    if (!is_update && change->number >= KV_QUEUE_ENTRY_KEYS)
         return false;
     if (has_row && (base->hash == 0 || base->revision == 0)) /* 0 would be read as "no base" */
         return false;
@@ -196,7 +195,7 @@ static enum err queue_deletion(struct kv_store *s, struct view key)
  * kv_cost.c expects a range deletion to free, and two runs of them could join and violate Q8. */
 static enum err delete_directly(struct queue_cursor *c, struct view key)
 {
-    enum err err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
+    enum err err = c->at.has_row ? kv_record_delete(c->rows, key) : 0;
 
     if (err == 0 && key_has_creation(&c->at))
         err = append_without_value(c->queue, key, (struct queue_effect){.kind = QUEUE_CANCELLATION});
@@ -211,7 +210,9 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
     struct queue_cursor *c = &s->open.keys;
 
     queue_uncount(c->queue, &c->at, s->open.found_size);
-    if (is_queued(s, change))
+    const bool is_in_run = adjacency_add(&s->open.adjacency, c->rows, &c->at) >= KV_ADJACENT_CHANGES;
+
+    if (!is_in_run && is_queued(s, change))
         return change->kind == KEY_SET ? queue_put(s, r) : queue_deletion(s, r->key);
     if (key_has_item_with_base(&c->at))
         queue_index_set(c->queue->index, r->key, NULL);
