@@ -33,6 +33,19 @@ static inline bool view_starts_with(struct view v, struct view prefix)
     return v.size >= prefix.size && memcmp(v.data, prefix.data, prefix.size) == 0;
 }
 
+/* Returns the size of the longest common prefix. */
+static inline size_t view_shared_size(struct view a, struct view b)
+{
+    const size_t limit = a.size < b.size ? a.size : b.size;
+    size_t size = 0;
+
+    while (size + 8 <= limit && memcmp(a.data + size, b.data + size, 8) == 0)
+        size += 8;
+    while (size < limit && a.data[size] == b.data[size])
+        size++;
+    return size;
+}
+
 static inline bool view_equal(struct view a, struct view b)
 {
     return a.size == b.size && view_starts_with(a, b);

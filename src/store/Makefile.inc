@@ -98,6 +98,8 @@ libstore_a_SOURCES = \
 	src/store/kv/queue/queue_cursor.h \
 	src/store/kv/queue/queue_index.c \
 	src/store/kv/queue/queue_index.h \
+	src/store/kv/queue/queue_items.c \
+	src/store/kv/queue/queue_items.h \
 	src/store/limits.h \
 	src/store/lmdb/env.c \
 	src/store/lmdb/env.h \

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/queue/queue_items.h"
 
 static bool expects_corruption;
 
@@ -48,29 +49,35 @@ static void check_same_item(struct queue_item item, struct queue_item newest)
         CHECK(item.effect.base.revision == newest.effect.base.revision);
 }
 
-/* Q6: each item describes its key's newest record. */
-static void check_items(const struct queue_index *index, const struct queue_index *rebuilt)
+/* Q6: each item describes its key's newest record; and Q9. */
+static void check_items(const struct queue_index *index, struct queue *rebuilt)
 {
     struct queue_iterator it = queue_index_before(index, view_of_text(""));
-    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t abbreviation = {.limit = BYTES_NO_LIMIT}; /* of the previous item, if it has one */
     struct queue_item item, newest;
 
     while (queue_index_next(&it, &key, &item)) {
-        CHECK(queue_index_find(rebuilt, bytes_view(&key), &newest));
+        CHECK(abbreviation.size == 0 || !view_starts_with(bytes_view(&key), bytes_view(&abbreviation)));
+        bytes_reset(&abbreviation);
+        if (item.is_abbreviated)
+            bytes_append(&abbreviation, key.data, key.size);
+        CHECK(queue_items_expand(rebuilt, item, &key) == 0);
+        CHECK(view_starts_with(bytes_view(&key), bytes_view(&abbreviation)));
+        CHECK(queue_items_find(rebuilt, bytes_view(&key), &newest) == 0);
         check_same_item(item, newest);
     }
-    bytes_clear(&key);
 }
 
-static struct key_state look_up(const struct queue *q, const struct key_table *table, struct view key)
+static struct key_state look_up(struct queue *q, const struct key_table *table, struct view key)
 {
+    struct key_state k;
     MDB_val row;
     const enum err err = key_table_get(table, key, &row);
 
-    if (err == ERR_NOT_FOUND)
-        return queue_look_up(q, key, NULL);
-    CHECK(err == 0);
-    return queue_look_up(q, key, &row);
+    CHECK(err == 0 || err == ERR_NOT_FOUND);
+    CHECK(queue_look_up(q, key, err == 0 ? &row : NULL, &k) == 0);
+    return k;
 }
 
 /* Q6: no required item is missing; and Q7. */
@@ -82,13 +89,14 @@ static void check_newest_records(struct kv_read_txn *t, struct queue *rebuilt)
     struct queue_item item;
 
     while (queue_index_next(&it, &key, &item)) {
+        CHECK(queue_items_expand(rebuilt, item, &key) == 0);
         const struct key_state k = look_up(rebuilt, &t->cursors.records.table, bytes_view(&key));
         struct queued current;
         const enum err err = queue_find_current(rebuilt, &k, &current);
 
         CHECK(err == 0 || err == ERR_NOT_FOUND);
         if (err == 0 || key_has_creation(&k))
-            CHECK(queue_index_find(t->queue.index, k.key, &item));
+            CHECK(queue_items_find(&t->queue, k.key, &item) == 0);
         if (k.presence == PRESENCE_CREATED) {
             created.keys++;
             created.bytes += current.size;
@@ -105,14 +113,14 @@ static void check_newest_records(struct kv_read_txn *t, struct queue *rebuilt)
     CHECK(deleted.bytes == t->state.queue.deleted.bytes);
 }
 
-/* Q5 to Q7. An index that is rebuilt from the file has the newest record of each key. */
+/* Q5 to Q7, and Q9. An index that is rebuilt from the file has the newest record of each key. */
 static void check_records(struct kv_read_txn *t)
 {
     struct queue rebuilt = {.env = t->queue.env, .txn = t->queue.txn, .reader = t->reader, .extent = &t->state.queue};
     struct queue_versions *versions = queue_versions_new();
 
     CHECK(queue_build_index(&rebuilt, versions) == 0);
-    check_items(queue_versions_committed(t->store->queue_versions), rebuilt.index);
+    check_items(queue_versions_committed(t->store->queue_versions), &rebuilt);
     check_newest_records(t, &rebuilt);
     queue_close(&rebuilt);
     queue_versions_free(versions);

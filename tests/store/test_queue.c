@@ -38,7 +38,23 @@ static struct kv_store *open_store(const char *name, uint64_t max_size)
 
 /* ---- writing to both stores ---- */
 
-/* Each value depends on its entry, and each 50th key is long. A view lasts for four calls. */
+/* Ascending keys, of which the index confuses some unless it handles abbreviations correctly. */
+static struct view similar_key(unsigned i, char *key)
+{
+    const size_t min = KV_QUEUE_ABBREVIATION_MIN;
+    const struct {
+        size_t size, differs_at;
+    } shapes[] = {{min - 1, 0}, {min, 0}, {min + 1, 0}, {300, 0}, {600, 550}, {600, 200}, {300, min}, {300, min - 1}};
+    const unsigned n = i % 50 - 40;
+
+    key[sprintf(key, "key-%05u", i - n)] = '-';
+    if (shapes[n].differs_at != 0)
+        key[shapes[n].differs_at] = 'y';
+    return view_of(key, shapes[n].size);
+}
+
+/* Each value depends on its entry, and each 50th key is long. From 1500 on, each 50 keys also have
+ * a group that differs only far from the start, or in size. A view lasts for four calls. */
 static struct view key_of(unsigned i)
 {
     static char keys[4][700];
@@ -46,6 +62,8 @@ static struct view key_of(unsigned i)
     char *key = keys[turn++ % 4];
 
     memset(key, 'x', sizeof keys[0]);
+    if (i >= 1500 && i % 50 >= 40 && i % 50 < 48)
+        return similar_key(i, key);
     key[snprintf(key, sizeof keys[0], "key-%05u", i)] = '-';
     return view_of(key, i % 50 == 7 ? sizeof keys[0] : 10);
 }
@@ -701,6 +719,21 @@ START_TEST(a_few_hot_keys_keep_the_queue_short)
 }
 END_TEST
 
+START_TEST(long_keys_take_little_of_the_index)
+{
+    uint64_t keys = 0;
+
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+
+    for (unsigned i = 7; i < KEYS; i += 50, keys++)
+        set(i, 10);
+    commit();
+
+    ck_assert_uint_eq(queued(), keys);
+    ck_assert_uint_lt(queue_index_bytes(queue_versions_committed(store->queue_versions)), keys * key_of(7).size / 4);
+}
+END_TEST
+
 /* ---- obsolete index items after a restart ---- */
 
 static thread_local unsigned items_visited;
@@ -1020,6 +1053,27 @@ START_TEST(no_flipped_bit_in_a_queued_record_brings_back_the_old_value)
 }
 END_TEST
 
+/* The bit is beyond the abbreviation, in the only copy of the key. */
+START_TEST(a_corrupt_long_key_in_the_queue_is_reported)
+{
+    const unsigned i = KEYS + 7;
+    const unsigned flags[] = {0, KV_FIND_FROM, KV_FIND_BEFORE};
+    struct kv_read_txn *t = NULL;
+    struct record r;
+
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+    set(i, 100);
+    commit();
+    flip_bits_near("key-02007-", 400, 1);
+
+    ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
+    const struct kv_tables *tables = kv_read_txn_tables(t, NULL);
+    ck_assert_int_eq(tables->find(tables->context, key_of(i + _i / 2), flags[_i], &r), ERR_CORRUPT);
+    kv_read_txn_close(t);
+    ck_assert_int_eq(scrub(), ERR_CORRUPT);
+}
+END_TEST
+
 /* As a client could, with a value whose hash equals that of the base. */
 START_TEST(a_later_record_with_the_hash_of_the_base_is_not_superseded)
 {
@@ -1032,7 +1086,8 @@ START_TEST(a_later_record_with_the_hash_of_the_base_is_not_superseded)
     queue_three();
     ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
     ck_assert_int_eq(key_table_get(&t->cursors.records.table, key_of(1), &stored), 0);
-    struct key_state k = queue_look_up(&t->queue, key_of(1), &stored);
+    struct key_state k;
+    ck_assert_int_eq(queue_look_up(&t->queue, key_of(1), &stored, &k), 0);
     ck_assert_int_eq(queue_find_current(&t->queue, &k, &update), 0);
 
     kv_record_encode_head(&later, update.effect.base.hash, &head);
@@ -1232,6 +1287,8 @@ static void add(TCase *t)
     tcase_add_test(t, the_merge_keeps_pace_with_a_transaction_that_would_overfill_the_queue);
     tcase_add_test(t, a_full_queue_is_bypassed_if_the_disk_has_no_space_for_the_merge);
     tcase_add_test(t, a_few_hot_keys_keep_the_queue_short);
+    tcase_add_test(t, long_keys_take_little_of_the_index);
+    tcase_add_loop_test(t, a_corrupt_long_key_in_the_queue_is_reported, 0, 3);
     tcase_add_loop_test(t, a_reader_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));
     tcase_add_loop_test(t, an_entry_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));
     tcase_add_loop_test(t, scans_find_new_keys_among_obsolete_items, 0, (int)countof(deleted_runs));

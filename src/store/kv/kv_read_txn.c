@@ -123,12 +123,14 @@ static enum err confirm_absent(struct kv_read_txn *t, struct view key)
 enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
     struct env *env = t->store->env;
+    struct key_state k;
     MDB_val data;
     enum err err;
 
     env_work_begin(env);
     err = key_table_get(&t->cursors.records.table, key, &data);
-    struct key_state k = queue_look_up(&t->queue, key, err == 0 ? &data : NULL);
+    if (queue_look_up(&t->queue, key, err == 0 ? &data : NULL, &k) != 0)
+        err = ERR_CORRUPT;
     if (err == ERR_NOT_FOUND) /* a missing row would also revive an obsolete creation */
         err = confirm_absent(t, key);
     if (err == 0 || err == ERR_NOT_FOUND)

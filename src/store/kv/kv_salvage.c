@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/queue/queue_items.h"
 #include "store/lmdb/env_salvage.h"
 #include "wire/old/old_lease.h"
 
@@ -233,17 +234,19 @@ static enum err take_key(struct pass *p, const struct env_row *stored)
     struct queue queue = p->salvage->queue;
     struct env_row row = *stored;
     MDB_val value = env_val(row.value);
+    struct key_state k;
     struct record r;
 
     queue.index = p->unseen;
-    struct key_state k = queue_look_up(&queue, row.key, p->has_seen_rows ? NULL : &value);
-    enum err err = queue_value(&queue, &k, &value);
+    enum err err = queue_look_up(&queue, row.key, p->has_seen_rows ? NULL : &value, &k);
+    CHECK(err == 0); /* the index has only records that have verified, and they are in memory */
+    err = queue_value(&queue, &k, &value);
     if (err == ERR_NOT_FOUND)
         return 0;
     row.value = view_of(value.mv_data, err == 0 ? value.mv_size : 0);
     err = verify(p, (struct record_name){.key = row.key}, &row, &r);
     if (k.has_row && key_has_creation(&k))
-        queue_index_set(p->unseen, row.key, NULL);
+        CHECK(queue_items_remove(&queue, row.key) == 0);
     if (err == ERR_CORRUPT) {
         p->corrupt_keys++;
         report(p, KV_LOSS_KEY, row.key);
@@ -382,14 +385,18 @@ static enum err take_tail(void *pass, const struct env_row *row)
 
 static enum err take_creations(struct pass *p)
 {
+    struct queue queue = p->salvage->queue;
     struct queue_iterator it = queue_index_before(p->unseen, view_of_text(""));
     bytes_auto_t key = {.limit = BYTES_NO_LIMIT};
     struct queue_item item;
     enum err err = 0;
 
     p->has_seen_rows = true;
-    while (err == 0 && queue_index_next(&it, &key, &item))
-        err = take_key(p, &(struct env_row){.key = bytes_view(&key)});
+    while (err == 0 && queue_index_next(&it, &key, &item)) {
+        err = queue_items_expand(&queue, item, &key);
+        if (err == 0)
+            err = take_key(p, &(struct env_row){.key = bytes_view(&key)});
+    }
     return err == 0 ? flush(p) : err;
 }
 

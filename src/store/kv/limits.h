@@ -133,6 +133,12 @@ constexpr unsigned KV_QUEUE_OBSOLETE_STEPS = 4;
 constexpr unsigned KV_QUEUE_WASTE_PART = 16;
 /* Bytes of items at which a leaf of the index splits. Each change copies one leaf. */
 constexpr size_t KV_QUEUE_LEAF_BYTES = 768;
+/* The index abbreviates a key to no fewer bytes than this (queue/queue_items.h). Shorter keys are
+ * found without reading a record. */
+constexpr size_t KV_QUEUE_ABBREVIATION_MIN = 96;
+/* Bytes that an abbreviation has beyond those that it shares with a neighbour, so that few later
+ * keys make it ambiguous. */
+constexpr size_t KV_QUEUE_ABBREVIATION_MARGIN = 16;
 /* Size of the index, in bytes, at which the queue weighs KV_QUEUE_MAX whatever its length. */
 constexpr unsigned KV_QUEUE_INDEX_MAX = 32 << 20;
 /* Size of old versions of the index above which the queue pauses, until long reads have ended. */

@@ -20,6 +20,7 @@
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
+#include "store/kv/queue/queue_items.h"
 
 /* The merge of one commit. */
 struct merging {
@@ -202,6 +203,17 @@ static enum err put_row(struct key_cursor *c, const struct slice_record *r)
     return 0;
 }
 
+static enum err write_record(struct kv_store *s, const struct slice_record *r)
+{
+    const enum err err = r->removes_item ? queue_items_remove(&s->open.queue, r->key) : 0;
+
+    if (err != 0)
+        return err;
+    if (r->value.size == 0)
+        return kv_record_delete(&s->open.cursors.records, r->key);
+    return put_row(&s->open.cursors.records, r);
+}
+
 static enum err write_slice(struct kv_store *s, const struct slice *slice)
 {
     struct view rest = view_of(slice->records.data, slice->size);
@@ -210,12 +222,7 @@ static enum err write_slice(struct kv_store *s, const struct slice *slice)
     while (err == 0 && rest.size > 0) {
         const struct slice_record r = take_from_slice(&rest);
 
-        if (r.removes_item)
-            queue_index_set(s->open.queue.index, r.key, NULL);
-        if (r.value.size > 0)
-            err = put_row(&s->open.cursors.records, &r);
-        else
-            err = kv_record_delete(&s->open.cursors.records, r.key);
+        err = write_record(s, &r);
         kv_count_step(s);
     }
     return err;
@@ -243,17 +250,19 @@ static enum err check_current(struct queue_cursor *c, const struct queued *r)
 {
     struct queue_item newest;
     struct queued current;
+    enum err err = queue_items_find(c->queue, r->key, &newest);
 
-    if (!queue_index_find(c->queue->index, r->key, &newest))
-        return ERR_NOT_FOUND;
+    if (err != 0)
+        return err;
     if (newest.position != (uint32_t)r->position)
         return ERR_NOT_FOUND;
-    enum err err = queue_cursor_find(c, r->key);
+    err = queue_cursor_find(c, r->key);
     if (err == 0 || err == ERR_NOT_FOUND)
         err = queue_find_current(c->queue, &c->at, &current);
-    if (err == ERR_NOT_FOUND)
-        queue_index_set(c->queue->index, r->key, NULL);
-    return err;
+    if (err != ERR_NOT_FOUND)
+        return err;
+    err = queue_items_remove(c->queue, r->key);
+    return err == 0 ? ERR_NOT_FOUND : err;
 }
 
 static enum err requeue(struct merging *m, const struct queued *creation, struct bytes *buffer)

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
+#include "store/kv/queue/queue_items.h"
 
 uint64_t kv_queue_weight(uint64_t bytes, uint64_t records)
 {
@@ -155,8 +156,9 @@ static enum err merge_deleted(struct queue_cursor *c, struct view key, enum side
             break;
         CHECK(c->at.presence == PRESENCE_DELETED);
         queue_uncount(c->queue, &c->at, c->at.row.mv_size);
-        queue_index_set(c->queue->index, c->at.key, NULL);
-        err = key_cursor_delete(c->rows);
+        err = queue_items_remove(c->queue, c->at.key);
+        if (err == 0)
+            err = key_cursor_delete(c->rows);
     }
     return err;
 }
@@ -214,8 +216,10 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
 
     if (!is_in_run && is_queued(s, change))
         return change->kind == KEY_SET ? queue_put(s, r) : queue_deletion(s, r->key);
-    if (key_has_item_with_base(&c->at))
-        queue_index_set(c->queue->index, r->key, NULL);
+    const enum err err = key_has_item_with_base(&c->at) ? queue_items_remove(c->queue, r->key) : 0;
+
+    if (err != 0)
+        return err;
     if (change->kind == KEY_SET)
         return kv_record_set(&s->open.cursors, r, &s->open.state.records);
     return delete_directly(c, r->key);

@@ -18,6 +18,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/queue/queue_items.h"
 
 enum { BASE_AT = 8, KEY_SIZE_AT = 16, VALUE_SIZE_AT = 20, KEY_AT = QUEUE_RECORD_HEAD };
 
@@ -169,22 +170,22 @@ enum presence queue_presence(const struct queue *q, const struct key_state *k)
     return row.revision == k->item.effect.base.revision ? PRESENCE_DELETED : PRESENCE_STORED;
 }
 
-struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row)
+enum err queue_look_up(struct queue *q, struct view key, const MDB_val *row, struct key_state *out)
 {
-    struct key_state k = {.key = key, .has_row = row != NULL};
+    *out = (struct key_state){.key = key, .has_row = row != NULL};
+    const enum err err = queue_items_find(q, key, &out->item);
 
-    if (k.has_row)
-        k.row = *row;
-    k.has_item = queue_index_find(q->index, key, &k.item);
-    k.presence = queue_presence(q, &k);
-    return k;
+    if (out->has_row)
+        out->row = *row;
+    out->has_item = err == 0;
+    out->presence = queue_presence(q, out);
+    return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static enum err read_indexed(struct queue *q, const struct key_state *k, struct queued *out)
+enum err queue_read_item(struct queue *q, struct queue_item item, struct queued *out)
 {
-    CHECK(k->has_item);
     /* The item has only the low bits of the position, so the subtraction may wrap around. */
-    const uint32_t offset = (uint32_t)(k->item.position - q->extent->begin);
+    const uint32_t offset = (uint32_t)(item.position - q->extent->begin);
 
     return queue_read(q, q->extent->begin + offset, out);
 }
@@ -202,7 +203,7 @@ static enum err find_update(struct queue *q, const struct key_state *k, struct q
         return err;
     if (base_hash != k->item.effect.base.hash)
         return ERR_NOT_FOUND;
-    err = read_indexed(q, k, out);
+    err = queue_read_item(q, k->item, out);
     if (err == 0)
         err = kv_record_head(k->key, &out->value, &update, &update_hash);
     if (err != 0)
@@ -218,7 +219,7 @@ static enum err find_update(struct queue *q, const struct key_state *k, struct q
 enum err queue_find_current(struct queue *q, const struct key_state *k, struct queued *out)
 {
     if (k->presence == PRESENCE_CREATED || k->presence == PRESENCE_DELETED)
-        return read_indexed(q, k, out);
+        return queue_read_item(q, k->item, out);
     if (!k->has_row)
         return ERR_NOT_FOUND;
     if (!k->has_item || k->item.effect.kind != QUEUE_UPDATE)
@@ -255,9 +256,11 @@ enum err queue_count_keys(const struct queue *q, const struct key_table *table, 
 }
 
 /* A key that is created and deleted leaves nothing for scans to skip. */
-static void index_record(struct queue *q, struct view key, struct queue_item item)
+static enum err index_record(struct queue *q, struct view key, struct queue_effect effect, uint64_t position)
 {
-    queue_index_set(q->index, key, item.effect.kind == QUEUE_CANCELLATION ? NULL : &item);
+    if (effect.kind == QUEUE_CANCELLATION)
+        return queue_items_remove(q, key);
+    return queue_items_set(q, key, (struct queue_item){.effect = effect, .position = (uint32_t)position});
 }
 
 static enum err index_records(struct queue *q)
@@ -267,7 +270,7 @@ static enum err index_records(struct queue *q)
 
     while (position < q->extent->end && count < q->extent->count) {
         struct queued r;
-        const enum err err = queue_read(q, position, &r);
+        enum err err = queue_read(q, position, &r);
 
         if (err != 0 && !is_held(q, position))
             return err;
@@ -275,7 +278,9 @@ static enum err index_records(struct queue *q)
             position++; /* the checksum shows where the next intact record begins */
             continue;
         }
-        index_record(q, r.key, (struct queue_item){r.effect, (uint32_t)position});
+        err = index_record(q, r.key, r.effect, position);
+        if (err != 0)
+            return err;
         position += r.size;
         count++;
     }
@@ -351,10 +356,9 @@ enum err queue_append(struct queue *q, struct view key, struct queue_effect effe
     q->held.size += KEY_AT + key.size;
     bytes_append(&q->held, head.data, head.size);
     bytes_append(&q->held, rest.data, rest.size);
-    index_record(q, key, (struct queue_item){effect, (uint32_t)q->extent->end});
     q->extent->end += size;
     q->extent->count++;
-    return 0;
+    return index_record(q, view_of(bytes + KEY_AT, key.size), effect, q->extent->end - size);
 }
 
 /* A corrupt row may have another size than when it was counted. */

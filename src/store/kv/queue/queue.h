@@ -33,7 +33,8 @@
  *     current or a creation. Other items are optional; a restart brings them back.
  * Q7  Totals. `created` and `deleted` are the sums over the current creations and deletions.
  * Q8  Deleted runs. Fewer than KV_QUEUE_DELETED_RUN hidden rows lie between two existing keys.
- *     That bounds the work of a seek or a step, since cursors jump over obsolete items. */
+ *     That bounds the work of a seek or a step, since cursors jump over obsolete items.
+ * Q9  Abbreviations. Each is a prefix of its record's key, and of no other key in the index. */
 #ifndef STORE_KV_QUEUE_QUEUE_H
 #define STORE_KV_QUEUE_QUEUE_H
 
@@ -116,9 +117,10 @@ static inline bool queue_is_in_file(const struct queue *q, const MDB_val *data)
 
 /* Reads the record at a position. Returns ERR_CORRUPT unless everything but its value verifies. */
 enum err queue_read(struct queue *q, uint64_t position, struct queued *out);
+enum err queue_read_item(struct queue *q, struct queue_item item, struct queued *out);
 enum presence queue_presence(const struct queue *q, const struct key_state *k);
-/* `row` is NULL if the table lacks the key. */
-struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row);
+/* `row` is NULL if the table lacks the key. It sets *out even if it returns ERR_CORRUPT. */
+enum err queue_look_up(struct queue *q, struct view key, const MDB_val *row, struct key_state *out);
 /* Reads the key's current record. Returns ERR_NOT_FOUND if the table is up to date. */
 enum err queue_find_current(struct queue *q, const struct key_state *k, struct queued *out);
 /* Sets *value to the key's stored value, or returns ERR_NOT_FOUND. It may repoint k->key. */

@@ -2,6 +2,7 @@
 
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
+#include "store/kv/queue/queue_items.h"
 
 static void read_item(struct queue_cursor *c)
 {
@@ -9,6 +10,8 @@ static void read_item(struct queue_cursor *c)
         c->has_item = queue_index_previous(&c->items, &c->item_key, &c->at.item);
     else
         c->has_item = queue_index_next(&c->items, &c->item_key, &c->at.item);
+    if (c->has_item && queue_items_expand(c->queue, c->at.item, &c->item_key) != 0)
+        c->row_err = ERR_CORRUPT;
 }
 
 static void advance(struct queue_cursor *c)
@@ -62,7 +65,10 @@ static void skip_obsolete_items(struct queue_cursor *c)
 
         queue_index_skip_backward(&c->items, queue_index_after(index, limit));
     } else if (has_next_row) {
-        queue_index_skip_forward(&c->items, queue_index_before(index, c->rows->key));
+        struct queue_iterator limit;
+
+        if (queue_items_seek(c->queue, c->rows->key, &limit) == 0) /* otherwise a step finds the error */
+            queue_index_skip_forward(&c->items, limit);
     } else {
         queue_index_skip_forward(&c->items, queue_index_after_all(index));
     }
@@ -100,9 +106,11 @@ static enum err settle(struct queue_cursor *c)
     return ERR_NOT_FOUND;
 }
 
-static enum err start(struct queue_cursor *c, enum err row_err)
+static enum err start(struct queue_cursor *c, enum err row_err, enum err items_err)
 {
-    c->row_err = row_err;
+    if (items_err != 0)
+        c->items = (struct queue_iterator){};
+    c->row_err = items_err != 0 ? items_err : row_err;
     c->is_row_verified = false;
     read_item(c);
     return settle(c);
@@ -111,12 +119,13 @@ static enum err start(struct queue_cursor *c, enum err row_err)
 enum err queue_cursor_find(struct queue_cursor *c, struct view key)
 {
     c->row_err = key_cursor_find(c->rows, key);
-    if (c->row_err == 0)
-        c->at = queue_look_up(c->queue, c->rows->key, &c->rows->value);
-    else
-        c->at = queue_look_up(c->queue, key, NULL);
+    const enum err err = c->row_err == 0 ? queue_look_up(c->queue, c->rows->key, &c->rows->value, &c->at)
+                                         : queue_look_up(c->queue, key, NULL, &c->at);
+
     if (c->row_err != 0 && c->row_err != ERR_NOT_FOUND)
         return c->row_err;
+    if (err != 0)
+        return err;
     return key_exists(&c->at) ? 0 : ERR_NOT_FOUND;
 }
 
@@ -124,16 +133,19 @@ enum err queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_
 {
     c->stops = stops;
     c->is_backward = false;
-    c->items = queue_index_before(c->queue->index, from);
-    return start(c, key_cursor_seek(c->rows, from));
+    const enum err err = queue_items_seek(c->queue, from, &c->items);
+
+    return start(c, key_cursor_seek(c->rows, from), err);
 }
 
 enum err queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops)
 {
     c->stops = stops;
     c->is_backward = true;
-    c->items = end.size > 0 ? queue_index_before(c->queue->index, end) : queue_index_after_all(c->queue->index);
-    return start(c, key_cursor_seek_before(c->rows, end));
+    c->items = queue_index_after_all(c->queue->index);
+    const enum err err = end.size > 0 ? queue_items_seek(c->queue, end, &c->items) : 0;
+
+    return start(c, key_cursor_seek_before(c->rows, end), err);
 }
 
 enum err queue_cursor_step(struct queue_cursor *c)

@@ -19,7 +19,8 @@ struct [[gnu::packed]] packed_item {
     union queue_base base;
     uint32_t position;
     uint16_t shared, suffix_size;
-    uint8_t kind; /* enum queue_kind */
+    uint8_t kind : 7; /* enum queue_kind */
+    bool is_abbreviated : 1;
     uint8_t suffix[];
 };
 
@@ -83,17 +84,6 @@ static size_t end_of_item(const struct leaf *leaf, size_t offset)
     return offset + sizeof(struct packed_item) + item_at(leaf, offset)->suffix_size;
 }
 
-static size_t shared_size(struct view a, struct view b)
-{
-    size_t size = 0;
-
-    while (size + 8 <= MIN(a.size, b.size) && memcmp(a.data + size, b.data + size, 8) == 0)
-        size += 8;
-    while (size < MIN(a.size, b.size) && a.data[size] == b.data[size])
-        size++;
-    return size;
-}
-
 /* ---- reading ---- */
 
 /* Compares an item with a key, which consists of `shared` bytes of the lower bound and `suffix`. */
@@ -124,7 +114,7 @@ static bool search(const struct queue_index *index, struct view key, struct queu
     const struct leaf *leaf = leaf_of(*it);
     for (size_t at = 0; at < leaf->size; at += CACHE_LINE)
         __builtin_prefetch(leaf->bytes + at);
-    const size_t shared = shared_size(key, bound_of(leaf));
+    const size_t shared = view_shared_size(key, bound_of(leaf));
     const struct view suffix = shared > 0 ? view_of(key.data + shared, key.size - shared) : key;
 
     for (it->offset = leaf->bound_size; it->offset < leaf->size; it->offset = end_of_item(leaf, it->offset)) {
@@ -174,7 +164,9 @@ static struct queue_item read_item(const struct leaf *leaf, size_t offset, struc
         bytes_append(key, leaf->bytes, item->shared);
         bytes_append(key, item->suffix, item->suffix_size);
     }
-    return (struct queue_item){.effect = {(enum queue_kind)item->kind, item->base}, .position = item->position};
+    return (struct queue_item){.effect = {(enum queue_kind)item->kind, item->base},
+                               .position = item->position,
+                               .is_abbreviated = item->is_abbreviated};
 }
 
 bool queue_index_next(struct queue_iterator *it, struct bytes *key, struct queue_item *out)
@@ -365,12 +357,13 @@ static void replace(struct queue_index *index, size_t n, struct leaf *const *oth
 
 static void append_item(struct bytes *draft, size_t bound_size, struct view key, struct queue_item item)
 {
-    const size_t shared = shared_size(key, view_of(draft->data, bound_size));
+    const size_t shared = view_shared_size(key, view_of(draft->data, bound_size));
     const struct packed_item packed = {.base = item.effect.base,
                                        .position = item.position,
                                        .shared = (uint16_t)shared,
                                        .suffix_size = (uint16_t)(key.size - shared),
-                                       .kind = (uint8_t)item.effect.kind};
+                                       .kind = item.effect.kind & 0x7f,
+                                       .is_abbreviated = item.is_abbreviated};
 
     CHECK(key.size <= RECORD_KEY_MAX);
     CHECK(item.effect.kind != QUEUE_CANCELLATION); /* Q1 */
@@ -600,7 +593,7 @@ static void check_items(const struct leaf *leaf, const struct leaf *next)
         const struct queue_item item = read_item(leaf, offset, &key);
 
         CHECK(item.effect.kind != QUEUE_CANCELLATION);
-        CHECK(item_at(leaf, offset)->shared == shared_size(bytes_view(&key), bound_of(leaf)));
+        CHECK(item_at(leaf, offset)->shared == view_shared_size(bytes_view(&key), bound_of(leaf)));
         if (offset == leaf->bound_size)
             CHECK(view_compare(bound_of(leaf), bytes_view(&key)) <= 0);
         else

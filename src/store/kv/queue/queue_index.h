@@ -1,7 +1,9 @@
 /* queue_index.h -- the ordered in-memory index of each key's newest record in the queue (queue.h).
  *
  * Like LMDB, the index is copied on write. Each write transaction makes a new version, which shares
- * its unchanged parts with the last one, so readers need no lock. */
+ * its unchanged parts with the last one, so readers need no lock.
+ *
+ * These functions treat an abbreviation like any other key. queue_items.h works with whole keys. */
 #ifndef STORE_KV_QUEUE_QUEUE_INDEX_H
 #define STORE_KV_QUEUE_QUEUE_INDEX_H
 
@@ -32,7 +34,8 @@ struct queue_effect {
 
 struct queue_item {
     struct queue_effect effect;
-    uint32_t position; /* the low bits of the record's position */
+    uint32_t position;   /* the low bits of the record's position */
+    bool is_abbreviated; /* true if the index has only the beginning of the key (queue_items.h) */
 };
 
 /* A position between two items. It is valid until the index changes. */
