@@ -23,7 +23,8 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256'
-    [bulk]='keys=1000000 value=256' [large]='keys=200 value=200000'
+    [bulk]='keys=1000000 value=256' [deleting]='keys=1000000 value=256'
+    [leased]='keys=1000000 value=256' [long]='keys=200000 value=256 padding=600' [large]='keys=200 value=200000'
     [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
 # The store, the name of the line, "cloud" if it is a default line on cloud disks, its measure_
 # function, and the two arguments of that function.
@@ -41,6 +42,7 @@ small|edit|cloud|leader|edit
 small|job-single|cloud|leader|job calls=1
 objects|update-500|cloud|leader|update watches=64 rate=500
 objects|update-64-watches|cloud|leader|update watches=64
+objects|update-compacting|cloud|leader|update watches=64|compact calls=1 rate=1 period=3
 objects|list||leader|list calls=1
 objects|list-beside-update|cloud|leader|list calls=1|update calls=8
 objects|churn|cloud|leader|churn
@@ -54,12 +56,19 @@ million|churn-million|cloud|leader|churn
 million|create-million|cloud|leader|create
 bulk|batch-million|cloud|leader|batch calls=8
 bulk|batch-new-million|cloud|leader|batch-new calls=8
+bulk|create-after-batch|cloud|leader|create
+deleting|batch-churn|cloud|leader|batch-churn calls=8
+leased|batch-expiring|cloud|leader|batch-expiring calls=8
+leased|batch-one-lease|cloud|leader|batch-new calls=8 lease=1
+long|batch-long|cloud|leader|batch calls=8
+long|batch-new-long|cloud|leader|batch-new calls=8
 distant|put-distant||leader|put rate=700
 distant|range-distant||leader|get rate=700
 idle|quiet|cloud|once|put calls=1 rate=2 keys=12 value=500 warm_up=15 seconds=60'
 
 # A shorter warm-up would flatter raftd, which postpones work until its update queue has filled.
-declare -A long_warm_ups=([update-64-watches]=20 [churn]=15 [put-million]=60 [churn-million]=45 [batch-million]=60)
+declare -A long_warm_ups=([update-64-watches]=20 [churn]=15 [put-million]=60 [churn-million]=45 [batch-million]=60
+    [update-compacting]=20 [batch-new-million]=30 [batch-churn]=45 [batch-expiring]=45 [batch-one-lease]=30 [batch-long]=15)
 
 arguments=("$@")
 disk=local rounds=1 seconds='' warm_up='' age=20000 scheme=https other=etcd selected=''

@@ -31,7 +31,8 @@ static const char usage[] =
     "usage: etcd_load PORT[,PORT...] MODE [keys=10000] [value=256] [calls=64] [seconds=4] [OPTION...]\n"
     "  fill    writes each key once; the other modes need that\n"
     "  put     Put of a key at random; with lease=1 all under one lease\n"
-    "  batch   Txn with Puts of 100 keys at random; batch-new creates 100 keys at random places\n"
+    "  batch   Txn with Puts of 100 keys at random; batch-new creates 100 keys at random places;\n"
+    "          batch-churn puts or deletes each of 100 keys, so modes that read fail afterwards\n"
     "  get     linearizable Range of a key at random\n"
     "  first   one such Range; prints nothing, and exits with 0 if the response is right\n"
     "  update  Txn as Kubernetes makes it: if mod_revision is as known then Put, else Range\n"
@@ -42,10 +43,14 @@ static const char usage[] =
     "  edit    Put of a key at random, and Range of the ten keys that differ from it in the last digit\n"
     "  job     Put at the end of the caller's queue, Range of its first key, and DeleteRange of that\n"
     "  lock    Lock and Unlock of a lock at random; each caller has its own lease, unless lease=1\n"
+    "  batch-expiring  LeaseGrant of 20 s, and batch-new with that lease\n"
+    "  compact Range, and Compact to the revision that the previous Range has seen; needs writes beside it\n"
     "The calls are concurrent, and are spread over the ports. Options:\n"
     "  warm_up=N      seconds of load before the measurement (1)\n"
     "  count=N        make N calls in all, without a warm-up or a time limit\n"
     "  rate=N         start N calls per second; latency is measured from the time a call was due\n"
+    "  period=N       start them per N seconds instead\n"
+    "  padding=N      append N bytes to each key that is written; only for fill, put and the batches\n"
     "  skew=1         send nine calls in ten to a tenth of the keys\n"
     "  locks=N        choose among N locks (10000)\n"
     "  watches=N      watch one of 64 prefixes each, with prev_kv, on one more connection\n"
@@ -59,10 +64,11 @@ static const char usage[] =
         CLOUD_COSTS_USAGE;
 
 static struct {
-    unsigned keys, value, calls, seconds, watches, key_watches, lease, warm_up, count, rate, skew, locks;
+    unsigned keys, value, calls, seconds, watches, key_watches, lease, warm_up, count, rate, period, skew, locks,
+        padding;
     unsigned ports[PORTS_MAX], port_count;
     const char *started;
-} options = {.keys = 10000, .value = 256, .calls = 64, .seconds = 4, .warm_up = 1, .locks = 10000};
+} options = {.keys = 10000, .value = 256, .calls = 64, .seconds = 4, .warm_up = 1, .period = 1, .locks = 10000};
 
 static struct {
     const struct mode *mode;
@@ -138,7 +144,7 @@ static void begin_call_if_due(struct caller *c)
     load.started_calls++;
     if (options.rate > 0) {
         c->began_us = c->due_us;
-        c->due_us += options.calls * SECOND_US / options.rate;
+        c->due_us += options.calls * SECOND_US * options.period / options.rate;
     }
 }
 
@@ -314,11 +320,11 @@ static void read_number_option(const char *word)
     const struct {
         const char *start;
         unsigned *value;
-    } known[] = {
-        {"keys=", &options.keys},       {"value=", &options.value},     {"calls=", &options.calls},
-        {"seconds=", &options.seconds}, {"watches=", &options.watches}, {"warm_up=", &options.warm_up},
-        {"count=", &options.count},     {"rate=", &options.rate},       {"skew=", &options.skew},
-        {"locks=", &options.locks},     {"lease=", &options.lease},     {"key_watches=", &options.key_watches}};
+    } known[] = {{"keys=", &options.keys},       {"value=", &options.value},     {"calls=", &options.calls},
+                 {"seconds=", &options.seconds}, {"watches=", &options.watches}, {"warm_up=", &options.warm_up},
+                 {"count=", &options.count},     {"rate=", &options.rate},       {"skew=", &options.skew},
+                 {"locks=", &options.locks},     {"lease=", &options.lease},     {"key_watches=", &options.key_watches},
+                 {"period=", &options.period},   {"padding=", &options.padding}};
 
     for (size_t i = 0; i < countof(known); i++) {
         if (view_starts_with(view_of_text(word), view_of_text(known[i].start))) {
@@ -377,7 +383,9 @@ static void read_arguments(int count, char **words)
         refuse("calls must be from 1 to the number of keys");
     if (options.value < sizeof(uint64_t) || options.seconds == 0)
         refuse("value must be at least 8, and seconds at least 1");
-    if (load.mode == &modes[BATCH] && options.keys < BATCH_KEYS)
+    if (options.padding > PADDING_MAX)
+        refuse("padding must be at most 4000");
+    if ((load.mode == &modes[BATCH] || load.mode == &modes[BATCH_CHURN]) && options.keys < BATCH_KEYS)
         refuse("batch needs at least 100 keys");
     if (options.locks == 0)
         refuse("locks must be at least 1");
@@ -413,7 +421,7 @@ static void start_callers(struct grpc_channel *first)
     for (unsigned i = 0; i < options.calls; i++) {
         struct caller *c = &load.callers[i];
 
-        c->due_us = options.rate > 0 ? now_us + i * SECOND_US / options.rate : 0;
+        c->due_us = options.rate > 0 ? now_us + i * SECOND_US * options.period / options.rate : 0;
         c->call = (struct grpc_call){
             .channel = channels[i % channel_count], .received = respond_to_received, .ended = step_ended};
         begin_call_if_due(c);
@@ -450,6 +458,7 @@ int main(int argc, char **argv)
         shared_lease = grant_lease(channel);
     modes_init((struct dataset){.keys = options.keys,
                                 .value_size = options.value,
+                                .padding = options.padding,
                                 .callers = options.calls,
                                 .locks = options.locks,
                                 .lease = shared_lease,

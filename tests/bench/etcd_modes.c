@@ -19,7 +19,8 @@
 #define JOB_FORMAT   QUEUE_FORMAT "%027" PRIu64 /* as long as the other keys */
 #define LOCK_FORMAT  "/locks/%u"
 
-#define FILL_BYTES 1000000u /* of values in one transaction; etcd refuses more than 1.5 MiB */
+#define FILL_BYTES     1000000u /* of values in one transaction; etcd refuses more than 1.5 MiB */
+#define EXPIRY_SECONDS 20       /* by then, raftd has merged some of the keys into its table */
 
 static struct dataset dataset;
 
@@ -79,13 +80,25 @@ static int64_t revision_in(struct view header)
     return pb_decode(etcd_header, header, &decoded) ? decoded.revision : 0;
 }
 
+/* The view lasts until the next call. */
+static struct view padded(struct view name)
+{
+    static char key[2 * KEY_SIZE + PADDING_MAX];
+
+    if (dataset.padding == 0)
+        return name;
+    memcpy(key, name.data, name.size);
+    memset(key + name.size, '.', dataset.padding);
+    return view_of(key, name.size + dataset.padding);
+}
+
 static struct etcd_put_request put_named(struct view name)
 {
     const uint64_t now_us = clock_now_us();
 
     memcpy(state.value, &now_us, sizeof now_us); /* so that no write repeats a value */
     return (struct etcd_put_request){
-        .key = name, .value = view_of(state.value, dataset.value_size), .lease = dataset.lease};
+        .key = padded(name), .value = view_of(state.value, dataset.value_size), .lease = dataset.lease};
 }
 
 static struct etcd_put_request put_of(unsigned key, struct key_name *name)
@@ -152,19 +165,50 @@ static void make_batch(struct caller *, struct bytes *out)
 }
 
 /* Each new key follows a random filled key. */
-static void make_batch_of_new_keys(struct caller *, struct bytes *out)
+static void make_batch_of_new_keys(struct caller *c, struct bytes *out)
 {
     const unsigned suffix = (unsigned)random();
 
     for (unsigned i = 0; i < BATCH_KEYS; i++) {
         struct key_name name;
-        struct etcd_put_request put = put_of(choose_below(dataset.keys), &name);
         char key[2 * KEY_SIZE];
 
+        modes_name_of(choose_below(dataset.keys), &name);
         snprintf(key, sizeof key, "%s-%08x", name.text, suffix + i);
-        put.key = view_of_text(key);
+        struct etcd_put_request put = put_named(view_of_text(key));
+
+        put.lease = c->lease;
         add_op(out, "success", "request_put", &put);
     }
+}
+
+/* In the long run, half of the keys exist. */
+static void make_batch_with_deletions(struct caller *, struct bytes *out)
+{
+    for (unsigned i = 0; i < BATCH_KEYS; i++) {
+        struct key_name name;
+        const struct etcd_put_request put = put_of(i + BATCH_KEYS * choose_below(dataset.keys / BATCH_KEYS), &name);
+
+        if (random() % 2 == 0)
+            add_op(out, "success", "request_put", &put);
+        else
+            add_op(out, "success", "request_delete_range", &(struct etcd_delete_request){.key = put.key});
+    }
+}
+
+static void make_short_grant(struct caller *, struct bytes *out)
+{
+    pb_encode(out, etcd_grant_request, &(struct etcd_grant_request){.TTL = EXPIRY_SECONDS});
+}
+
+static bool check_grant(struct caller *c, struct view message)
+{
+    struct etcd_lease_response response;
+
+    if (!pb_decode(etcd_lease_response, message, &response))
+        return false;
+    c->lease = response.ID;
+    return c->lease != 0;
 }
 
 static bool check_batch(struct caller *, struct view message)
@@ -462,6 +506,26 @@ static bool check_unlock(struct caller *c, struct view message)
     return holders_note_unlock(&c->holder, revision_in(response.header));
 }
 
+/* ---- compaction, as Kubernetes does it: up to the revision of the previous turn ---- */
+
+static bool check_current_revision(struct caller *c, struct view message)
+{
+    struct etcd_range_response response;
+
+    if (!pb_decode(etcd_range_response, message, &response))
+        return false;
+    c->compact_revision = c->seen_revision;
+    c->seen_revision = revision_in(response.header);
+    return c->seen_revision > c->compact_revision;
+}
+
+static void make_compaction(struct caller *c, struct bytes *out)
+{
+    const int64_t revision = c->compact_revision != 0 ? c->compact_revision : c->seen_revision - 1;
+
+    pb_encode(out, etcd_revision_request, &(struct etcd_revision_request){.revision = revision});
+}
+
 /* ---- the modes ---- */
 
 const struct mode modes[MODES] = {
@@ -469,6 +533,10 @@ const struct mode modes[MODES] = {
     [PUT] = {"put", {{KV "Put", make_put, has_revision, .writes_one_key = true}}},
     [BATCH] = {"batch", {{KV "Txn", make_batch, check_batch, .writes_one_key = false}}},
     [BATCH_NEW] = {"batch-new", {{KV "Txn", make_batch_of_new_keys, check_batch, .writes_one_key = false}}},
+    [BATCH_CHURN] = {"batch-churn", {{KV "Txn", make_batch_with_deletions, check_batch, .writes_one_key = false}}},
+    [BATCH_EXPIRING] = {"batch-expiring",
+                        {{"/etcdserverpb.Lease/LeaseGrant", make_short_grant, check_grant, .writes_one_key = false},
+                         {KV "Txn", make_batch_of_new_keys, check_batch, .writes_one_key = false}}},
     [GET] = {"get", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
     [FIRST] = {"first", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
     [UPDATE] = {"update", {{KV "Txn", make_update, check_update, .writes_one_key = true}}},
@@ -485,4 +553,7 @@ const struct mode modes[MODES] = {
     [LOCK] = {"lock",
               {{"/v3lockpb.Lock/Lock", make_lock, check_lock, .writes_one_key = false},
                {"/v3lockpb.Lock/Unlock", make_unlock, check_unlock, .writes_one_key = false}}},
+    [COMPACT] = {"compact",
+                 {{KV "Range", make_get, check_current_revision, .writes_one_key = false},
+                  {KV "Compact", make_compaction, has_revision, .writes_one_key = false}}},
 };

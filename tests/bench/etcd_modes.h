@@ -9,6 +9,8 @@
 #define KEY_SIZE 44u
 #define ALL_KEYS "/registry/"
 
+#define PADDING_MAX 4000u
+
 #define STEPS_MAX  3u   /* gRPC calls in a sequence */
 #define BATCH_KEYS 100u /* in one transaction */
 
@@ -18,6 +20,7 @@ struct key_name {
 
 struct dataset {
     unsigned keys, value_size;
+    unsigned padding; /* bytes that are appended to each key that is written */
     unsigned callers; /* each updates its own share of the keys */
     unsigned locks;
     int64_t lease;  /* for all Puts, or 0 */
@@ -42,9 +45,10 @@ struct caller {
     struct {
         uint64_t stamp; /* the first bytes of the value */
         int64_t revision;
-    } put;                   /* of an edit or a job, for the Range that follows */
-    struct key_name own_key; /* of a job or a held lock */
-    int64_t lease;           /* for locks */
+    } put;                                   /* of an edit or a job, for the Range that follows */
+    struct key_name own_key;                 /* of a job or a held lock */
+    int64_t lease;                           /* for locks and expiring keys */
+    int64_t seen_revision, compact_revision; /* in this compaction, and in the last one */
     struct holder holder;
 };
 
@@ -63,7 +67,25 @@ struct mode {
     struct step steps[STEPS_MAX + 1]; /* up to the first one without a path */
 };
 
-enum { FILL, PUT, BATCH, BATCH_NEW, GET, FIRST, UPDATE, CREATE, CHURN, LIST, EDIT, JOB, LOCK, MODES };
+enum {
+    FILL,
+    PUT,
+    BATCH,
+    BATCH_NEW,
+    BATCH_CHURN,
+    BATCH_EXPIRING,
+    GET,
+    FIRST,
+    UPDATE,
+    CREATE,
+    CHURN,
+    LIST,
+    EDIT,
+    JOB,
+    LOCK,
+    COMPACT,
+    MODES
+};
 
 extern const struct mode modes[MODES];
 
