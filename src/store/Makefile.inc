@@ -107,6 +107,7 @@ libstore_a_SOURCES = \
 	src/store/lmdb/env_open.c \
 	src/store/lmdb/env_pages.c \
 	src/store/lmdb/env_private.h \
+	src/store/lmdb/env_reuse.c \
 	src/store/lmdb/env_salvage.c \
 	src/store/lmdb/env_salvage.h \
 	src/store/lmdb/env_shadow.c \

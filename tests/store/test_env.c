@@ -1,13 +1,17 @@
-/* An environment, while one thread writes and another reads. */
+/* An environment: while one thread writes and another reads, and while it is rewritten. */
 #include <fcntl.h>
 #include <sched.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <sys/mman.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "base/err.h"
 #include "base/thread.h"
+#include "store/disk/whole_write.h"
 #include "store/lmdb/env.h"
+#include "store/lmdb/limits.h"
 #include "store_test.h"
 
 /* The moment at which a commit is visible and the handle of its table is not lasts less than a
@@ -35,8 +39,8 @@ static struct env *open_first_format(void)
                             .format = 1,
                             .oldest = 1,
                             .newest = ENV_TABLES_MAX,
-                            .map_size = 64u << 20,
-                            .flags = MDB_NOSYNC,
+                            .map_size = 128u << 20,
+                            .flags = MDB_NOSYNC | MDB_NOMETASYNC,
                             .readers = 1,
                             .table_count = ENV_TABLES_MAX};
     struct env *e = NULL;
@@ -154,8 +158,104 @@ START_TEST(another_mapping_is_not_taken_for_its_own)
 }
 END_TEST
 
+/* ---- the reuse of free pages (env_reuse.c) ---- */
+
+static struct whole_write_calls real_calls;
+static unsigned write_calls; /* LMDB makes one for each run of adjacent pages */
+
+static ssize_t count_pwrite(int fd, const void *data, size_t size, off_t offset)
+{
+    write_calls++;
+    return real_calls.pwrite(fd, data, size, offset);
+}
+
+static ssize_t count_writev(int fd, const struct iovec *parts, int count)
+{
+    write_calls++;
+    return real_calls.writev(fd, parts, count);
+}
+
+static unsigned page_count(const struct env *e)
+{
+    return (unsigned)(ENV_HELD_MIN_BYTES / e->page_size);
+}
+
+/* Replaces each value of one page once, in an order that depends on the odd number `stride`.
+ * Returns the number of write calls. */
+static unsigned rewrite(struct env *e, unsigned stride, uint64_t held_bytes)
+{
+    const unsigned per_commit = page_count(e) / 16;
+
+    real_calls = whole_write_calls;
+    whole_write_calls = (struct whole_write_calls){count_pwrite, count_writev};
+    write_calls = 0;
+    for (unsigned n = 0; n < page_count(e);) {
+        MDB_txn *txn = NULL;
+        int rc = 0;
+
+        ck_assert_int_eq(env_write_begin(e, &txn), 0);
+        for (const unsigned end = n + per_commit; n < end && rc == 0; n++) {
+            unsigned key = n * stride % page_count(e);
+            MDB_val value = {.mv_size = e->page_size - 100};
+
+            rc = mdb_put(txn, env_table(e, 0), &(MDB_val){sizeof key, &key}, &value, MDB_RESERVE);
+            if (rc == 0)
+                memset(value.mv_data, 0, value.mv_size);
+        }
+        ck_assert_int_eq(env_write_end(e, txn, env_error(e, rc)), 0);
+        env_hold_pages(e, held_bytes);
+    }
+    whole_write_calls = real_calls;
+    return write_calls;
+}
+
+/* Scatters the pages, and returns the write calls of later passes in the same order. */
+static unsigned calls_of_aged_file(uint64_t held_bytes)
+{
+    struct env *e = open_first_format();
+    unsigned calls = 0;
+
+    (void)rewrite(e, 1, held_bytes);
+    for (unsigned pass = 0; pass < 3; pass++)
+        (void)rewrite(e, 183, held_bytes);
+    const uint64_t size = env_file_size(e);
+    for (unsigned pass = 0; pass < 6; pass++)
+        calls += rewrite(e, 183, held_bytes);
+    ck_assert_uint_le(env_file_size(e), size + size / 16);
+    env_close(e);
+    return calls;
+}
+
+START_TEST(held_pages_are_reused_in_runs_and_the_file_stops_growing)
+{
+    const unsigned at_once = calls_of_aged_file(0);
+    const unsigned held = calls_of_aged_file(2 * ENV_HELD_MIN_BYTES);
+
+    ck_assert_msg(3 * held < at_once, "%u calls, and %u if no pages are held", held, at_once);
+}
+END_TEST
+
+START_TEST(released_pages_are_reused)
+{
+    struct env *e = open_first_format();
+
+    (void)rewrite(e, 1, 0);
+    (void)rewrite(e, 1, UINT32_MAX);
+    const uint64_t size = env_file_size(e);
+    ck_assert_uint_gt(size, 3 * ENV_HELD_MIN_BYTES / 2);
+
+    env_release_pages(e);
+    (void)rewrite(e, 1, UINT32_MAX);
+
+    ck_assert_uint_le(env_file_size(e), size + size / 8);
+    env_close(e);
+}
+END_TEST
+
 static void tests(TCase *tc)
 {
+    tcase_add_test(tc, held_pages_are_reused_in_runs_and_the_file_stops_growing);
+    tcase_add_test(tc, released_pages_are_reused);
     tcase_add_test(tc, a_reader_that_sees_a_format_can_open_its_tables);
     tcase_add_test(tc, another_mapping_is_not_taken_for_its_own);
     tcase_add_test(tc, a_format_that_was_given_up_delays_no_reader);

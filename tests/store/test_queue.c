@@ -889,6 +889,39 @@ START_TEST(scattered_updates_take_few_writes)
 }
 END_TEST
 
+static void lose_disk_space(void)
+{
+    store->disk_free = KV_DISK_NEAR_BYTES;
+    set(1, 10);
+}
+
+static void fail_for_space(void)
+{
+    roll_back_for_space(store, (struct raft_pos){last + 1, 1});
+}
+
+static void (*const releasing_events[])(void) = {drain, lose_disk_space, fail_for_space, load_own_snapshot};
+
+START_TEST(free_pages_are_held_only_for_a_long_queue_on_a_spacious_disk)
+{
+    open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
+    for (unsigned i = 0; i < KEYS; i++)
+        set(i, 12000);
+    drain();
+    ck_assert_ptr_null(store->env->held.txn);
+    for (unsigned i = 0; i < KEYS; i++)
+        set(i, 12000);
+    commit();
+    ck_assert_ptr_nonnull(store->env->held.txn);
+
+    releasing_events[_i]();
+
+    ck_assert_ptr_null(store->env->held.txn);
+    commit();
+    compare_and_close(open_readers());
+}
+END_TEST
+
 /* Each small update lies between large values, which the merge would rewrite with it. */
 START_TEST(a_merge_writes_no_more_than_admission_keeps_free)
 {
@@ -1293,6 +1326,8 @@ static void add(TCase *t)
     tcase_add_loop_test(t, an_entry_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));
     tcase_add_loop_test(t, scans_find_new_keys_among_obsolete_items, 0, (int)countof(deleted_runs));
     tcase_add_test(t, scattered_updates_take_few_writes);
+    tcase_add_loop_test(t, free_pages_are_held_only_for_a_long_queue_on_a_spacious_disk, 0,
+                        (int)countof(releasing_events));
     tcase_add_test(t, a_merge_writes_no_more_than_admission_keeps_free);
     tcase_add_test(t, no_flipped_bit_in_a_queued_record_brings_back_the_old_value);
     tcase_add_test(t, a_later_record_with_the_hash_of_the_base_is_not_superseded);

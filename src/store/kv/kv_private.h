@@ -198,6 +198,7 @@ struct kv_store {
      * - `file_run` is the longest run of adjacent free pages. It is 0 unless
      *   kv_file_is_near_limit returns true. */
     atomic_ullong file_size, file_growth, file_run;
+    atomic_ullong file_blocks;     /* bytes that the file takes on the disk */
     atomic_ullong file_limit;      /* the file size limit (ulimit -f) */
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each struct env_reader of `env` */
@@ -291,6 +292,8 @@ uint64_t kv_queue_weight(uint64_t bytes, uint64_t records);
 uint64_t kv_queue_length(const struct queue_extent *extent, const struct queue_index *index);
 /* Returns whether the committed queue exceeds its limit, for example on a filling disk. */
 bool kv_queue_is_too_long(const struct kv_store *s);
+/* Returns the size of the free pages that the file should keep for the merge; 0 on a tight disk. */
+uint64_t kv_queue_held_bytes(const struct kv_store *s);
 /* Sets up s->open.queue for a transaction that has just begun. */
 void kv_queue_begin(struct kv_store *s);
 /* Writes the key that was found last to the queue or the table, and adds its hash to the sum. */
@@ -385,6 +388,8 @@ void kv_update_free_space(struct kv_store *s); /* any thread may call it */
 /* Returns the bytes by which the file can grow before the disk counts as tight. On a tight disk the
  * store must not rely on finding adjacent pages, or use space that admission has not counted. */
 uint64_t kv_spare_disk(const struct kv_store *s);
+/* Adds the file's free pages to kv_spare_disk, but at most doubles it. For the applier only. */
+uint64_t kv_spare_space(const struct kv_store *s);
 /* Returns the bytes of pages that one commit may write to merge the update queue. kv_store_space
  * keeps several times as much free. */
 uint64_t kv_merge_budget(const struct kv_store *s);

@@ -81,6 +81,14 @@ uint64_t kv_spare_disk(const struct kv_store *s)
     return minus(possible_growth(s), KV_DISK_NEAR_BYTES);
 }
 
+uint64_t kv_spare_space(const struct kv_store *s)
+{
+    const uint64_t on_disk = kv_spare_disk(s);
+    const uint64_t in_file = minus(atomic_load(&s->file_blocks), kv_all_committed(s));
+
+    return on_disk + MIN(in_file, on_disk);
+}
+
 uint64_t kv_merge_budget(const struct kv_store *s)
 {
     return minus(possible_growth(s), KV_DISK_RESERVE) / KV_MERGE_DISK_PART;
@@ -144,6 +152,7 @@ void kv_update_free_space(struct kv_store *s)
     ballast_fill(s->env->ballast);
     inspect_disk(s);
     atomic_store(&s->file_size, size);
+    atomic_store(&s->file_blocks, env_disk_size(s->env));
     atomic_store(&s->file_limit, file_growth(0));
     atomic_store(&s->file_growth, file_growth(size));
     atomic_store(&s->file_run, kv_file_is_near_limit(s) ? env_free_run(s->env, size) : 0);
@@ -173,7 +182,7 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before)
     const uint64_t used = kv_all_committed(s);
     /* The history's single pages break up runs of free ones, so the file creeps up for long. */
     const uint64_t max = MIN(s->max_size + atomic_load(&s->queue_committed), used + used / KV_FREE_PART);
-    const enum env_trimmed trimmed = env_trim(s->env, used, max);
+    const enum env_trimmed trimmed = env_trim(s->env, used, max + kv_queue_held_bytes(s));
 
     if (trimmed == ENV_TRIM_NEEDLESS)
         s->returns_left = 0;

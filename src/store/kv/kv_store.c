@@ -265,6 +265,8 @@ static enum err open_begin(struct kv_store *s)
         return err;
     s->failed_first = 0;
     s->failed_last = 0;
+    if (kv_spare_disk(s) == 0) /* admission may have counted on the free pages */
+        env_release_pages(s->env);
     err = env_write_begin(s->env, &s->open.txn);
     if (err != 0)
         return err;
@@ -342,6 +344,7 @@ static enum err reclaim_after_failure(struct kv_store *s)
 {
     enum err err = 0;
 
+    env_release_pages(s->env);
     env_trim_end(s->env);
     err = commit_empty(s);
     if (err != 0 && err != ERR_NO_SPACE)
@@ -470,6 +473,8 @@ static enum err commit_and_return_pages(struct kv_store *s)
     plan_flush(s);
     err = commit(s, kv_merge(s));
     file_flush = (struct file_flush){};
+    if (err == 0)
+        env_hold_pages(s->env, kv_queue_held_bytes(s));
     if (err == 0 && needs_freed_pages(s, before))
         (void)commit_empty(s); /* the commit is valid in any case */
     if (err == 0)

@@ -110,12 +110,15 @@ constexpr unsigned KV_QUEUE_RECORD_WEIGHT = 560;
 /* Maximum total weight of the queue's records. A longer queue would put more updates into each
  * page, but startup has to read all of it. */
 constexpr unsigned KV_QUEUE_MAX = 512 << 20;
-/* The queue takes at most 1/KV_QUEUE_SPACE_PART of the unused quota, and of the free disk space
- * beyond KV_DISK_NEAR_BYTES. */
+/* The queue takes at most 1/KV_QUEUE_SPACE_PART of the unused quota, and of the free space in
+ * the file and on the disk, beyond KV_DISK_NEAR_BYTES. */
 constexpr unsigned KV_QUEUE_SPACE_PART = 4;
 /* Maximum weight of the queue as a multiple of the store's size. A longer queue would consist
  * mostly of obsolete records. */
 constexpr unsigned KV_QUEUE_STORE_FACTOR = 4;
+/* The free pages that are held back so that the merge can write adjacent ones (lmdb/env_reuse.c),
+ * as a multiple of the queue's length. That is about as much as one sweep frees. */
+constexpr unsigned KV_QUEUE_HELD_FACTOR = 2;
 /* Size of the largest value that is queued, or is replaced by a queued one, in bytes. A larger
  * value is not worth writing twice, and its space should be counted and freed at once. */
 constexpr unsigned KV_QUEUE_VALUE_MAX = 32 << 10;
@@ -144,6 +147,7 @@ constexpr unsigned KV_QUEUE_INDEX_MAX = 32 << 20;
 /* Size of old versions of the index above which the queue pauses, until long reads have ended. */
 constexpr uint64_t KV_QUEUE_VERSIONS_MAX = 2 * (uint64_t)KV_QUEUE_INDEX_MAX;
 
+static_assert(1 + KV_QUEUE_HELD_FACTOR < KV_QUEUE_SPACE_PART, "the queue and the held pages fit in the free space");
 static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
               "a piece of the queue holds the largest record");
 

@@ -128,6 +128,13 @@ struct env_splits {
     unsigned failed_commits; /* consecutive commits in which a page split has failed */
 };
 
+/* Free pages that LMDB must not reuse yet (env_reuse.c). */
+struct env_held_pages {
+    MDB_txn *txn;   /* a read transaction that never reads; NULL: no pages are held */
+    uint64_t bytes; /* that were freed since it began */
+    unsigned commits;
+};
+
 /* An open environment. Only the files env*.c modify it. */
 struct env {
     /* The current file. Only the writer changes this field, under `lock`, so the writer alone may
@@ -143,6 +150,7 @@ struct env {
     _Atomic uint64_t page_size;
     /* Bytes of the file that are allocated and written, possibly with zeros. Writer only. */
     uint64_t ready;
+    uint64_t used_before; /* env_file_size when the last write transaction began; writer only */
     /* The position in LMDB's list of free pages at which env_trim next continues to release disk
      * space: a record of that list, and a position within the record. 0 means the start. Writer
      * only. */
@@ -169,6 +177,7 @@ struct env {
         bool spilled_long;   /* true if such values were written out early (env_spill.c) */
     } writing;               /* the open write transaction */
     struct env_splits splits;
+    struct env_held_pages held; /* writer only */
 
     pthread_mutex_t lock; /* guards the readers below */
     struct env_reader *idle;
@@ -307,6 +316,12 @@ void env_trim_all(struct env *e, uint64_t used, uint64_t max);
 /* Releases the space that a failed transaction has written beyond the last committed page of the
  * file. No write transaction may be open. */
 void env_trim_end(struct env *e);
+
+/* Delays the reuse of up to `bytes` of free pages, so that later commits can write adjacent pages
+ * (env_reuse.c). The file grows by that much. Only the writer may call it, after each commit. */
+void env_hold_pages(struct env *e, uint64_t bytes);
+/* Lets LMDB reuse those pages at once. Only the writer may call it, between transactions. */
+void env_release_pages(struct env *e);
 
 /* Returns whether the file's path now refers to a different file, for a reason other than env_swap.
  * Any thread may call it. */

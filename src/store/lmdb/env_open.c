@@ -451,6 +451,7 @@ void env_close(struct env *e)
     if (e == NULL)
         return;
     CHECK(e->open == 0);
+    env_release_pages(e);
     for (unsigned i = 0; i < e->options.readers; i++)
         env_reader_clear(&e->readers[i]);
     if (e->file != NULL)

@@ -52,6 +52,12 @@ void env_probe_holes(struct env *e);
 /* Extends the file before LMDB needs the space. Returns 0 or ERR_IO. Only the writer may call it,
  * between transactions. */
 enum err env_stay_ahead(struct env *e);
+/* Works like env_free_run, but finds the `count` longest runs, and sorts their sizes in descending
+ * order. It reads only the oldest records of the free list, up to the limits in `part`. */
+struct free_list_part {
+    uint64_t records, bytes;
+};
+void env_free_runs(struct env *e, uint64_t size, struct free_list_part part, uint64_t *runs, unsigned count);
 
 /* env_spill.c */
 /* Spills dirty pages if they take too much memory: writes them to the file before the commit, and

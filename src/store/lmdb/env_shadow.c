@@ -77,6 +77,7 @@ enum err env_swap(struct env *e, struct env *shadow, atomic_ullong *steps)
     FAILPOINT("store-moved");
     if (err != 0)
         return env_write_failed(e, ERR_IO); /* it is unknown which file the next start will find */
+    env_release_pages(e);
     env_adopt(e, shadow->file);
     pthread_mutex_lock(&e->lock);
     e->file = shadow->file;

@@ -86,22 +86,29 @@ uint64_t env_disk_size(struct env *e)
 /* Extends the file with zeros ahead of LMDB. A write beyond the end of a file makes the next sync
  * wait for the file system's journal, and so for other files, which takes several times as long as
  * overwriting blocks. Blocks that are only reserved would need the journal, too. If the disk has no
- * space for that, it may still have enough for LMDB. */
+ * space for that, it may still have enough for LMDB.
+ *
+ * If the last commit has used up much of an extension, most commits would wait for the journal
+ * anyway, and the zeros would double their writes. Then the space is only reserved. */
 enum err env_stay_ahead(struct env *e)
 {
     static const uint8_t zeros[ENV_AHEAD_MIN];
     MDB_envinfo info;
-    uint64_t used, chunk, end;
+    uint64_t used, grown, chunk, end;
 
     if ((e->options.flags & MDB_NOSYNC) != 0 || mdb_env_info(e->file->mdb, &info) != 0)
         return 0;
     used = (info.me_last_pgno + 1) * e->page_size;
+    grown = used - MIN(e->used_before, used);
+    e->used_before = used;
     e->ready = MAX(e->ready, used);
     chunk = MIN(MAX(used / ENV_AHEAD_PART, ENV_AHEAD_MIN), ENV_AHEAD_MAX) / ENV_AHEAD_MIN * ENV_AHEAD_MIN;
     end = e->ready + chunk;
     if (e->ready - used > chunk / 2)
         return 0; /* enough zeros are left */
     if (end > info.me_mapsize)
+        return 0;
+    if (grown >= ENV_AHEAD_FAST_BYTES && can_allocate(e->file->fd, e->ready, chunk))
         return 0;
     while (e->ready < end) {
         const enum err err = file_write(e->file->fd, e->ready, zeros, sizeof zeros);
@@ -225,32 +232,55 @@ static void trim(struct env *e, struct env_reader *r, uint64_t bytes)
     e->trim_at = at;
 }
 
+static void note_run(uint64_t *longest, unsigned count, uint64_t run)
+{
+    for (unsigned i = 0; i < count && run > 0; i++) {
+        const uint64_t shorter = MIN(longest[i], run);
+
+        longest[i] = MAX(longest[i], run);
+        run = shorter;
+    }
+}
+
 /* Marks the free pages of all records together: so LMDB merges them when it looks for a run. */
-uint64_t env_free_run(struct env *e, uint64_t size)
+void env_free_runs(struct env *e, uint64_t size, struct free_list_part part, uint64_t *runs, unsigned count)
 {
     const size_t end = size / e->page_size;
-    size_t run = 0, longest = 0, newest;
+    size_t run = 0, newest;
     MDB_val key, pages;
     struct env_reader *r;
     uint8_t *metadata;
 
+    memset(runs, 0, count * sizeof *runs);
     if (env_read_begin(e, &r) != 0)
-        return 0;
+        return;
     metadata = xcalloc(end + 1, 1);
     env_work_begin(e);
     newest = newest_to_trim(e, r);
-    while (env_step(e, r, ENV_FREE_PAGES, MDB_NEXT, &key, &pages) == 0 && number_at(&key, 0) <= newest)
+    for (; part.records > 0 && part.bytes > 0; part.records--) {
+        if (env_step(e, r, ENV_FREE_PAGES, MDB_NEXT, &key, &pages) != 0 || number_at(&key, 0) > newest)
+            break;
         for (size_t i = number_at(&pages, 0); i > 0; i--)
             if (number_at(&pages, i) < end)
                 metadata[number_at(&pages, i)] = 1;
+        part.bytes -= MIN(number_at(&pages, 0) * e->page_size, part.bytes);
+    }
     env_work_end(e);
     env_read_end(e, r);
-    for (size_t i = 0; i < end; i++) {
+    for (size_t i = 0; i <= end; i++) {
+        if (metadata[i] == 0)
+            note_run(runs, count, run * e->page_size);
         run = metadata[i] != 0 ? run + 1 : 0;
-        longest = MAX(longest, run);
     }
     free(metadata);
-    return longest * e->page_size;
+}
+
+uint64_t env_free_run(struct env *e, uint64_t size)
+{
+    uint64_t longest = 0;
+
+    env_free_runs(e, size, (struct free_list_part){.records = UINT64_MAX, .bytes = UINT64_MAX}, &longest, 1);
+    return longest;
 }
 
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t max)

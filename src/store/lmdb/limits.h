@@ -13,8 +13,8 @@ constexpr unsigned ENV_KEY_MAX = 511;
 constexpr unsigned ENV_TABLES_MAX = 16;
 /* Maximum number of integers that env_numbers_put can store in one record. */
 constexpr unsigned ENV_NUMBERS_MAX = 7;
-/* Number of read transactions that LMDB allows beyond those that raftd needs, so that tools such as
- * mdb_stat can read the file. */
+/* Number of read transactions that LMDB allows beyond the environment's readers: one that holds back
+ * free pages, and others so that tools such as mdb_stat can read the file. */
 constexpr unsigned ENV_RESERVED_READERS = 8;
 /* Minimum free disk space for creating an environment, in bytes. */
 constexpr unsigned ENV_DISK_START_BYTES = 256 << 10;
@@ -33,6 +33,8 @@ constexpr unsigned ENV_AHEAD_MAX = 1 << 20;
 /* The size of an extension is the used size of the file divided by this number, but at least
  * ENV_AHEAD_MIN and at most ENV_AHEAD_MAX. */
 constexpr unsigned ENV_AHEAD_PART = 8;
+/* Growth in one commit, in bytes, from which the file is extended without zeros. */
+constexpr unsigned ENV_AHEAD_FAST_BYTES = ENV_AHEAD_MAX / 4;
 
 static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");
 
@@ -44,6 +46,21 @@ constexpr uint64_t ENV_TRIM_MS = 20;
 /* Bytes by which a file may exceed its size limit before it is trimmed. Some excess is normal: LMDB
  * copies each page that it changes, and can reuse the original only later. */
 constexpr size_t ENV_TRIM_SLACK_BYTES = 32 << 20;
+
+/* ---- reusing free pages in order (env_reuse.c) ---- */
+
+/* Minimum size of a batch of free pages. A smaller one is not worth a commit of its own. */
+constexpr size_t ENV_HELD_MIN_BYTES = 16 << 20;
+/* Maximum number of commits in a batch. It limits the time for sorting to about 0.2 s. */
+constexpr unsigned ENV_HELD_COMMITS_MAX = 2048;
+/* Number of values that make LMDB sort its free pages. With fewer, it often finds their runs before
+ * it has read the whole list. */
+constexpr unsigned ENV_SORT_RUNS = 16;
+/* Maximum size of such a value. It takes only address space. */
+constexpr size_t ENV_SORT_RUN_MAX = 64 << 20;
+/* Number of pages by which such a value is shorter than its run. The transaction's other pages may
+ * come from the same run, and the file must not grow. */
+constexpr unsigned ENV_SORT_MARGIN_PAGES = 4;
 
 /* ---- dirty pages in memory (env_spill.c) ---- */
 

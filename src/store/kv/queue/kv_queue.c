@@ -34,7 +34,7 @@ static uint64_t limit_of(const struct kv_store *s)
 
     if (s->state.metadata.format < FORMAT_PACKED)
         return 0;
-    const uint64_t free_space = MIN(left_in_quota, kv_spare_disk(s));
+    const uint64_t free_space = MIN(left_in_quota, kv_spare_space(s));
     return MIN(free_space / KV_QUEUE_SPACE_PART, useful);
 }
 
@@ -58,11 +58,21 @@ bool kv_queue_can_shrink(const struct kv_store *s)
     return e->end - e->begin > e->created.bytes + e->created.bytes / KV_QUEUE_WASTE_PART;
 }
 
+static uint64_t committed_length(const struct kv_store *s)
+{
+    return kv_queue_length(&s->state.queue, queue_versions_committed(s->queue_versions));
+}
+
 bool kv_queue_is_too_long(const struct kv_store *s)
 {
     if (!kv_queue_can_shrink(s))
         return false;
-    return kv_queue_length(&s->state.queue, queue_versions_committed(s->queue_versions)) > limit_of(s);
+    return committed_length(s) > limit_of(s);
+}
+
+uint64_t kv_queue_held_bytes(const struct kv_store *s)
+{
+    return KV_QUEUE_HELD_FACTOR * MIN(committed_length(s), limit_of(s));
 }
 
 /* ---- the open transaction ---- */
