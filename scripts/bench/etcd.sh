@@ -56,6 +56,7 @@ million|churn-million|cloud|leader|churn
 million|create-million|cloud|leader|create
 bulk|batch-million|cloud|leader|batch calls=8
 bulk|batch-new-million|cloud|leader|batch-new calls=8
+bulk|range-after-batch|cloud|leader|get
 bulk|create-after-batch|cloud|leader|create
 deleting|batch-churn|cloud|leader|batch-churn calls=8
 leased|batch-expiring|cloud|leader|batch-expiring calls=8

@@ -143,10 +143,11 @@ constexpr size_t KV_QUEUE_ABBREVIATION_MIN = 96;
  * keys make it ambiguous. */
 constexpr size_t KV_QUEUE_ABBREVIATION_MARGIN = 16;
 /* Size of the index, in bytes, at which the queue weighs KV_QUEUE_MAX whatever its length. */
-constexpr unsigned KV_QUEUE_INDEX_MAX = 32 << 20;
+constexpr unsigned KV_QUEUE_INDEX_MAX = 40 << 20;
 /* Size of old versions of the index above which the queue pauses, until long reads have ended. */
-constexpr uint64_t KV_QUEUE_VERSIONS_MAX = 2 * (uint64_t)KV_QUEUE_INDEX_MAX;
+constexpr uint64_t KV_QUEUE_VERSIONS_MAX = 64 << 20;
 
+static_assert(KV_QUEUE_INDEX_MAX < KV_QUEUE_VERSIONS_MAX, "one long read does not pause the queue");
 static_assert(1 + KV_QUEUE_HELD_FACTOR < KV_QUEUE_SPACE_PART, "the queue and the held pages fit in the free space");
 static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
               "a piece of the queue holds the largest record");

@@ -21,7 +21,7 @@ uint64_t kv_queue_weight(uint64_t bytes, uint64_t records)
 uint64_t kv_queue_length(const struct queue_extent *extent, const struct queue_index *index)
 {
     const uint64_t of_records = kv_queue_weight(extent->end - extent->begin + extent->deleted.bytes, extent->count);
-    const uint64_t of_index = KV_QUEUE_MAX / KV_QUEUE_INDEX_MAX * queue_index_bytes(index);
+    const uint64_t of_index = queue_index_bytes(index) * KV_QUEUE_MAX / KV_QUEUE_INDEX_MAX;
 
     return MAX(of_records, of_index);
 }
