@@ -235,6 +235,26 @@ START_TEST(held_pages_are_reused_in_runs_and_the_file_stops_growing)
 }
 END_TEST
 
+/* raftd does not know this reader, as it would not know one in another process. */
+START_TEST(a_foreign_reader_does_not_make_the_sort_extend_the_file)
+{
+    struct env *e = open_first_format();
+    MDB_txn *foreign = NULL;
+
+    (void)rewrite(e, 1, 0);
+    ck_assert_int_eq(mdb_txn_begin(e->file->mdb, NULL, MDB_RDONLY, &foreign), 0);
+    (void)rewrite(e, 1, UINT32_MAX);
+    const uint64_t size = env_file_size(e);
+
+    env_hold_pages(e, ENV_HELD_MIN_BYTES);
+
+    ck_assert_uint_eq(e->held.commits, 0);
+    ck_assert_uint_eq(env_file_size(e), size);
+    mdb_txn_abort(foreign);
+    env_close(e);
+}
+END_TEST
+
 START_TEST(released_pages_are_reused)
 {
     struct env *e = open_first_format();
@@ -255,6 +275,7 @@ END_TEST
 static void tests(TCase *tc)
 {
     tcase_add_test(tc, held_pages_are_reused_in_runs_and_the_file_stops_growing);
+    tcase_add_test(tc, a_foreign_reader_does_not_make_the_sort_extend_the_file);
     tcase_add_test(tc, released_pages_are_reused);
     tcase_add_test(tc, a_reader_that_sees_a_format_can_open_its_tables);
     tcase_add_test(tc, another_mapping_is_not_taken_for_its_own);

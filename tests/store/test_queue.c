@@ -705,6 +705,24 @@ START_TEST(a_full_queue_is_bypassed_if_the_disk_has_no_space_for_the_merge)
 }
 END_TEST
 
+START_TEST(a_large_direct_change_merges_little_of_the_queue)
+{
+    open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
+    for (unsigned i = 0; i < KEYS; i++)
+        set(i, 4000);
+    drain();
+    for (unsigned i = 0; i < KEYS; i++)
+        set(i, 4000);
+    commit();
+    const uint64_t before = queued();
+
+    change_keys(TXN_PUT, 10000, 50000, 1);
+    commit();
+
+    ck_assert_uint_gt(queued(), before * 3 / 4);
+}
+END_TEST
+
 START_TEST(a_few_hot_keys_keep_the_queue_short)
 {
     open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
@@ -1319,6 +1337,7 @@ static void add(TCase *t)
     tcase_add_test(t, interleaved_runs_bypass_the_queue);
     tcase_add_test(t, the_merge_keeps_pace_with_a_transaction_that_would_overfill_the_queue);
     tcase_add_test(t, a_full_queue_is_bypassed_if_the_disk_has_no_space_for_the_merge);
+    tcase_add_test(t, a_large_direct_change_merges_little_of_the_queue);
     tcase_add_test(t, a_few_hot_keys_keep_the_queue_short);
     tcase_add_test(t, long_keys_take_little_of_the_index);
     tcase_add_loop_test(t, a_corrupt_long_key_in_the_queue_is_reported, 0, 3);

@@ -31,7 +31,8 @@
  *     space_in_flight adds up the batch that awaits proposal, the unapplied entries
  *     (space_promise), and the bytes that the store has gained since the measurement. For copied
  *     pages it counts only the entry that copies the most (cost_sum). That suffices because a store
- *     that is short of space commits early, and each commit frees the pages that were copied.
+ *     that is short of space commits early, each commit frees the pages that were copied, and such
+ *     a store does not delay their reuse (store/lmdb/env_reuse.c).
  * S4  space_has admits a write only if it fits in addition to the writes in flight. It must fit on
  *     the leader, and on enough responsive followers to form a majority; those with the most space
  *     are considered (majority_space). A put must also fit within the leader's quota. The caller

@@ -158,6 +158,8 @@ struct kv_store {
         struct queue_cursor keys; /* at the key of the last lookup */
         bool is_index_pinned;     /* true if readers keep too many versions of the index */
         uint64_t queue_limit;     /* the length at which the queue is full */
+        uint64_t offered_weight;  /* of the writes that were meant for the queue, even if it was full */
+        uint64_t direct_weight;   /* of the other writes of keys */
         struct adjacency adjacency;
         struct kv_merge merge;
         uint64_t merged_bytes; /* of the pages that the merge has written, approximately */
@@ -303,7 +305,7 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change);
 
 /* If the queue is nearly full, merges several times the weight of a write that has just ended. Like
  * the write, it invalidates the cursors and all views. */
-enum err kv_merge_if_crowded(struct kv_store *s, const struct key_change *written);
+enum err kv_merge_if_crowded(struct kv_store *s, uint64_t weight);
 /* Merges the part of the queue that is due, and writes the rest to LMDB. Call it before committing
  * a transaction that has entries. In a transaction without entries, it merges one slice. */
 enum err kv_merge(struct kv_store *s);

@@ -429,7 +429,8 @@ static void plan_flush(struct kv_store *s)
     const uint64_t used = kv_store_used(s) + history, pending = atomic_load(&s->pending);
     const uint64_t dirty = MIN(pending, used), file_size = atomic_load(&s->file_size);
     /* Each change may be on a page of its own. */
-    const uint64_t dirty_at_most = MIN(s->open.bytes + s->open.changes * s->env->page_size + history, used);
+    const uint64_t dirty_at_most =
+        MIN(s->open.bytes + s->open.changes * s->env->page_size + history, used) + s->open.merged_bytes;
     const bool may_decide = kv_store_readable(s) >= s->open.state.applied.index;
 
     if (dirty > 2 * FILE_FLUSH_BYTES && may_decide) {
@@ -470,8 +471,9 @@ static enum err commit_and_return_pages(struct kv_store *s)
     enum err err = 0;
 
     env_work_begin(s->env);
+    err = kv_merge(s);
     plan_flush(s);
-    err = commit(s, kv_merge(s));
+    err = commit(s, err);
     file_flush = (struct file_flush){};
     if (err == 0)
         env_hold_pages(s->env, kv_queue_held_bytes(s));

@@ -355,8 +355,9 @@ uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
 /* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
  * returns the keys in memcmp order, and ERR_NOT_FOUND at the end. For a corrupt record it returns
- * ERR_CORRUPT and sets out->key, and the next call continues after that key. A record's key is
- * valid only until the next seek, next or kv_read_txn_run. */
+ * ERR_CORRUPT and sets out->key, and the next call continues after that key, or fails again if the
+ * order of the keys is unknown. A record's key is valid only until the next seek, next or
+ * kv_read_txn_run. */
 enum err kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
 enum err kv_read_txn_next(struct kv_read_txn *t, struct record *out);
 /* These functions read the lease with this key (wire/record.h), or the first lease after `after`.

@@ -84,7 +84,7 @@ static enum err write_key(struct kv_store *s, const struct key_change *change)
     s->open.state.records -= s->open.found_hash;
     if (err == 0 && kv_has_index(&s->open.state))
         err = kv_record_update_index(&s->open.cursors, &s->open.found, &change->record);
-    return err == 0 ? kv_merge_if_crowded(s, change) : err;
+    return err;
 }
 
 static enum err write_record(struct kv_store *s, const struct key_change *change)

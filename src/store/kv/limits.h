@@ -160,6 +160,10 @@ constexpr unsigned KV_MERGE_SLICE = 256 << 10;
 /* Minimum weight that a commit with entries merges. Smaller merges would fragment the file while
  * the load is light, and larger ones would make some commits much slower than others. */
 constexpr unsigned KV_MERGE_COMMIT_MIN = 64 << 10;
+/* Direct writes add to the merge's debt too, so that the queue also empties under a load that does
+ * not use it. But a commit counts at most this weight of them, or a large deletion would have to
+ * wait for the merge of the whole queue. */
+constexpr unsigned KV_MERGE_DIRECT_MAX = 1 << 20;
 /* The length, in percent of the limit, above which the queue is crowded. A steady load levels off
  * below it. */
 constexpr unsigned KV_MERGE_CROWDED_PERCENT = 90;

@@ -18,6 +18,7 @@
 #include "base/err.h"
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
+#include "store/lmdb/library.h"
 #include "store/lmdb/limits.h"
 
 /* Returns 0 after an error. */
@@ -39,10 +40,22 @@ static uint64_t freed_by_last_commit(struct env *e)
     return count * e->page_size;
 }
 
-/* The sizes descend, so each value finds a run that the earlier ones have not touched. Returns
- * LMDB's code. */
-static int reserve_and_delete(MDB_txn *txn, const uint64_t *runs, uint64_t margin)
+/* The page header of a long value begins with the number of its first page. */
+static bool extends_file(const MDB_val *value, uint64_t file_pages)
 {
+    size_t first_page = 0;
+
+    memcpy(&first_page, (const uint8_t *)value->mv_data - library_page_header(), sizeof first_page);
+    return first_page >= file_pages;
+}
+
+/* The sizes descend, so each value finds a run that the earlier ones have not touched. But a reader
+ * in another process may still need the run. LMDB would then extend the file, and write the
+ * uninitialized value, so the transaction is given up. Returns LMDB's code. */
+static int reserve_and_delete(struct env *e, MDB_txn *txn, const uint64_t *runs)
+{
+    const uint64_t file_pages = env_file_size(e) / e->page_size;
+    const uint64_t margin = ENV_SORT_MARGIN_PAGES * e->page_size;
     uint8_t count = 0; /* also the name of the next value, which no other record has */
     int rc = 0;
 
@@ -50,6 +63,8 @@ static int reserve_and_delete(MDB_txn *txn, const uint64_t *runs, uint64_t margi
         MDB_val value = {.mv_size = MIN(runs[count], ENV_SORT_RUN_MAX) - margin};
 
         rc = mdb_put(txn, META_DBI, &(MDB_val){sizeof count, &count}, &value, MDB_RESERVE);
+        if (rc == 0 && extends_file(&value, file_pages))
+            rc = ENV_REPEAT;
     }
     for (uint8_t name = 0; rc == 0 && name < count; name++)
         rc = mdb_del(txn, META_DBI, &(MDB_val){sizeof name, &name}, NULL);
@@ -69,7 +84,7 @@ static enum err sort_free_pages(struct env *e, uint64_t batch_bytes)
     if (err != 0)
         return err;
     env_work_begin(e);
-    err = env_error(e, reserve_and_delete(txn, runs, ENV_SORT_MARGIN_PAGES * e->page_size));
+    err = env_error(e, reserve_and_delete(e, txn, runs));
     env_work_end(e);
     return env_write_end(e, txn, err);
 }

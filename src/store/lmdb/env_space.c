@@ -163,7 +163,7 @@ void env_trim_end(struct env *e)
 /* ---- LMDB's list of free pages: transaction -> count and page numbers, descending ---- */
 
 /* The newest transaction whose free pages are needed neither by a reader other than `own` nor by a
- * start after a power cut. */
+ * start after a power cut. e->held.txn does not count, because it reads nothing. */
 static size_t newest_to_trim(struct env *e, const struct env_reader *own)
 {
     const size_t last = mdb_txn_id(own->txn);

@@ -56,8 +56,8 @@ constexpr unsigned ENV_HELD_COMMITS_MAX = 2048;
 /* Number of values that make LMDB sort its free pages. With fewer, it often finds their runs before
  * it has read the whole list. */
 constexpr unsigned ENV_SORT_RUNS = 16;
-/* Maximum size of such a value. It takes only address space. */
-constexpr size_t ENV_SORT_RUN_MAX = 64 << 20;
+/* Maximum size of such a value. The values are allocated, but their memory is not touched. */
+constexpr size_t ENV_SORT_RUN_MAX = 8 << 20;
 /* Number of pages by which such a value is shorter than its run. The transaction's other pages may
  * come from the same run, and the file must not grow. */
 constexpr unsigned ENV_SORT_MARGIN_PAGES = 4;

@@ -2,7 +2,8 @@
  *
  * A change continues a run if no row of the table lies between its key and the run's last key. Such
  * changes share pages, so they are cheap to write to the table. Several runs may be interleaved,
- * and each may span any number of entries. */
+ * and each may span any number of entries. A run is identified by the row that follows its last
+ * key, since the next adjacent change either replaces that row or comes just before it. */
 #ifndef STORE_KV_QUEUE_ADJACENCY_H
 #define STORE_KV_QUEUE_ADJACENCY_H
 

@@ -22,7 +22,7 @@
 #include "store/kv/limits.h"
 #include "store/kv/queue/queue_items.h"
 
-/* The merge of one commit. */
+/* One payment of the debt. */
 struct merging {
     struct kv_store *store;
     struct kv_merge *progress;
@@ -299,11 +299,12 @@ static enum err drop_obsolete(struct merging *m, struct queued *oldest)
     return ERR_NOT_FOUND;
 }
 
-/* ---- one commit ---- */
+/* ---- the debt ---- */
 
 /* Any debt that exceeds the budget is cancelled. */
 static enum err pay_debt(struct merging *m)
 {
+    const uint64_t budget = m->budget;
     bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
     enum err err = 0;
 
@@ -321,10 +322,10 @@ static enum err pay_debt(struct merging *m)
             err = merge_slice(m, &buffer);
     }
     m->progress->debt = 0;
+    m->store->open.merged_bytes += budget - m->budget;
     return err;
 }
 
-/* Direct writes count too, so that the queue also empties under a load without updates. */
 static uint64_t debt_of_writes(const struct kv_store *s, uint64_t written)
 {
     const uint64_t length = kv_queue_length(&s->open.state.queue, s->open.queue.index);
@@ -362,14 +363,15 @@ static uint64_t debt_of_crowding(const struct kv_store *s, uint64_t written)
     return written * KV_MERGE_CROWDED_FACTOR * (MIN(length, limit) - crowded) / (limit - crowded);
 }
 
-enum err kv_merge_if_crowded(struct kv_store *s, const struct key_change *written)
+enum err kv_merge_if_crowded(struct kv_store *s, uint64_t weight)
 {
-    const uint64_t size = QUEUE_RECORD_HEAD + RECORD_HEAD + written->record.key.size + written->record.value.size;
-    const uint64_t debt = debt_of_crowding(s, kv_queue_weight(MIN(size, KV_QUEUE_VALUE_MAX), 1));
-    struct merging m = merging_of(s);
-    const uint64_t budget = m.budget;
+    const uint64_t debt = debt_of_crowding(s, weight);
 
-    if (debt == 0 || budget == 0)
+    if (debt == 0)
+        return 0;
+    struct merging m = merging_of(s);
+
+    if (m.budget == 0)
         return 0;
     m.progress->debt += debt;
     if (m.progress->debt < KV_MERGE_COMMIT_MIN)
@@ -377,37 +379,38 @@ enum err kv_merge_if_crowded(struct kv_store *s, const struct key_change *writte
     m.droppable = KV_MERGE_DROPPED_FACTOR * m.progress->debt;
     const enum err err = pay_debt(&m);
 
-    s->open.merged_bytes += budget - m.budget;
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-enum err kv_merge(struct kv_store *s)
+static enum err merge_for_commit(struct kv_store *s)
 {
     const bool has_entries = s->open.state.applied.index > s->state.applied.index;
-    const uint64_t written = kv_queue_weight(s->open.bytes, s->open.changes);
+    const uint64_t written = s->open.offered_weight + MIN(s->open.direct_weight, KV_MERGE_DIRECT_MAX);
     struct merging m = merging_of(s);
     struct queued oldest;
-    enum err err = 0;
 
     /* A commit without entries may fail, so it can try a little more than admission has counted.
      * But it must not fail while it has history to delete, since that frees space. */
     if (!has_entries && !s->needs_trim)
         m.budget = MAX(m.budget, KV_MERGE_COMMIT_MIN);
-    if (s->open.state.queue.end == s->state.queue.begin) /* it was empty, and nothing was added */
-        return 0;
-    if (s->open.state.queue.count == 0 || s->open.is_index_pinned)
-        return queue_finish(&s->open.queue);
     m.progress->debt += debt_of_writes(s, written);
     if (!has_entries || kv_queue_is_too_long(s))
         m.progress->debt = MAX(m.progress->debt, KV_MERGE_SLICE);
     m.droppable = KV_MERGE_DROPPED_FACTOR * MAX(written, m.progress->debt);
-    if (m.progress->debt >= KV_MERGE_COMMIT_MIN)
-        err = pay_debt(&m);
-    else
-        err = drop_obsolete(&m, &oldest);
+    const enum err err = m.progress->debt >= KV_MERGE_COMMIT_MIN ? pay_debt(&m) : drop_obsolete(&m, &oldest);
+
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+enum err kv_merge(struct kv_store *s)
+{
+    enum err err = 0;
+
+    if (s->open.state.queue.end == s->state.queue.begin) /* it was empty, and nothing was added */
+        return 0;
+    if (s->open.state.queue.count > 0 && !s->open.is_index_pinned)
+        err = merge_for_commit(s);
     if (s->open.state.queue.count == 0)
         queue_clear(&s->open.queue); /* corruption may have falsified its totals */
-    if (err != 0 && err != ERR_NOT_FOUND)
-        return err;
-    return queue_finish(&s->open.queue);
+    return err == 0 ? queue_finish(&s->open.queue) : err;
 }

@@ -5,7 +5,7 @@
  *
  * The queue's limit is a share of the free space, and falls to 0 well before the disk or the quota
  * is exhausted. A write that finds the queue full goes to the table, so that no entry can fail.
- * While the disk has space for the merge, that keeps the queue below its limit (kv_merge.c). */
+ * While the disk has space, the merge keeps the queue below its limit (kv_merge.c). */
 #include <sys/param.h>
 
 #include "base/check.h"
@@ -72,6 +72,8 @@ bool kv_queue_is_too_long(const struct kv_store *s)
 
 uint64_t kv_queue_held_bytes(const struct kv_store *s)
 {
+    if (s->env->no_holes) /* the file could never return them */
+        return 0;
     return KV_QUEUE_HELD_FACTOR * MIN(committed_length(s), limit_of(s));
 }
 
@@ -89,7 +91,7 @@ void kv_queue_begin(struct kv_store *s)
     s->open.merge = s->merge;
 }
 
-static bool is_queued(const struct kv_store *s, const struct key_change *change)
+static bool can_be_queued(const struct kv_store *s, const struct key_change *change)
 {
     const struct kv_base *base = &s->open.base;
     const bool has_row = s->open.keys.at.has_row;
@@ -103,9 +105,7 @@ static bool is_queued(const struct kv_store *s, const struct key_change *change)
      * later write could make the row equal the base again, and so revive an obsolete record. */
     if (change->record.revision <= base->revision)
         return false;
-    if (MAX(base->value_size, change->record.value.size) > KV_QUEUE_VALUE_MAX)
-        return false;
-    return kv_queue_length(&s->open.state.queue, s->open.queue.index) < s->open.queue_limit;
+    return MAX(base->value_size, change->record.value.size) <= KV_QUEUE_VALUE_MAX;
 }
 
 static void count(struct queue_totals *totals, struct view key, size_t value_size)
@@ -216,16 +216,10 @@ static enum err delete_directly(struct queue_cursor *c, struct view key)
     return err;
 }
 
-enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
+static enum err write_directly(struct kv_store *s, const struct key_change *change)
 {
     const struct record *r = &change->record;
     struct queue_cursor *c = &s->open.keys;
-
-    queue_uncount(c->queue, &c->at, s->open.found_size);
-    const bool is_in_run = adjacency_add(&s->open.adjacency, c->rows, &c->at) >= KV_ADJACENT_CHANGES;
-
-    if (!is_in_run && is_queued(s, change))
-        return change->kind == KEY_SET ? queue_put(s, r) : queue_deletion(s, r->key);
     const enum err err = key_has_item_with_base(&c->at) ? queue_items_remove(c->queue, r->key) : 0;
 
     if (err != 0)
@@ -233,4 +227,32 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
     if (change->kind == KEY_SET)
         return kv_record_set(&s->open.cursors, r, &s->open.state.records);
     return delete_directly(c, r->key);
+}
+
+static enum err queue_unless_full(struct kv_store *s, const struct key_change *change)
+{
+    if (kv_queue_length(&s->open.state.queue, s->open.queue.index) >= s->open.queue_limit)
+        return write_directly(s, change);
+    if (change->kind == KEY_SET)
+        return queue_put(s, &change->record);
+    return queue_deletion(s, change->record.key);
+}
+
+enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
+{
+    const struct record *r = &change->record;
+    const uint64_t weight = kv_queue_weight(QUEUE_RECORD_HEAD + r->key.size + RECORD_HEAD + r->value.size, 1);
+    struct queue_cursor *c = &s->open.keys;
+
+    queue_uncount(c->queue, &c->at, s->open.found_size);
+    const bool is_in_run = adjacency_add(&s->open.adjacency, c->rows, &c->at) >= KV_ADJACENT_CHANGES;
+
+    if (is_in_run || !can_be_queued(s, change)) {
+        s->open.direct_weight += weight;
+        return write_directly(s, change);
+    }
+    s->open.offered_weight += weight;
+    const enum err err = queue_unless_full(s, change);
+
+    return err == 0 ? kv_merge_if_crowded(s, weight) : err;
 }

@@ -10,8 +10,8 @@ static void read_item(struct queue_cursor *c)
         c->has_item = queue_index_previous(&c->items, &c->item_key, &c->at.item);
     else
         c->has_item = queue_index_next(&c->items, &c->item_key, &c->at.item);
-    if (c->has_item && queue_items_expand(c->queue, c->at.item, &c->item_key) != 0)
-        c->row_err = ERR_CORRUPT;
+    if (c->has_item)
+        c->item_err = queue_items_expand(c->queue, c->at.item, &c->item_key);
 }
 
 static void advance(struct queue_cursor *c)
@@ -74,11 +74,19 @@ static void skip_obsolete_items(struct queue_cursor *c)
     }
 }
 
+static enum err report_item(struct queue_cursor *c)
+{
+    c->at = (struct key_state){.key = bytes_view(&c->item_key), .presence = PRESENCE_NONE};
+    return c->item_err;
+}
+
 static enum err settle(struct queue_cursor *c)
 {
     unsigned obsolete = 0;
 
     for (; c->row_err != ERR_NOT_FOUND || c->has_item; advance(c)) {
+        if (c->item_err != 0)
+            return report_item(c);
         const int order = compare_sides(c);
 
         c->at.has_row = order <= 0;
@@ -106,12 +114,15 @@ static enum err settle(struct queue_cursor *c)
     return ERR_NOT_FOUND;
 }
 
-static enum err start(struct queue_cursor *c, enum err row_err, enum err items_err)
+/* The caller has positioned c->items, or has set c->item_err. */
+static enum err start(struct queue_cursor *c, enum err row_err)
 {
-    if (items_err != 0)
-        c->items = (struct queue_iterator){};
-    c->row_err = items_err != 0 ? items_err : row_err;
+    c->row_err = row_err;
     c->is_row_verified = false;
+    if (c->item_err != 0) {
+        bytes_reset(&c->item_key);
+        return report_item(c);
+    }
     read_item(c);
     return settle(c);
 }
@@ -133,9 +144,8 @@ enum err queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_
 {
     c->stops = stops;
     c->is_backward = false;
-    const enum err err = queue_items_seek(c->queue, from, &c->items);
-
-    return start(c, key_cursor_seek(c->rows, from), err);
+    c->item_err = queue_items_seek(c->queue, from, &c->items);
+    return start(c, key_cursor_seek(c->rows, from));
 }
 
 enum err queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops)
@@ -143,13 +153,14 @@ enum err queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum 
     c->stops = stops;
     c->is_backward = true;
     c->items = queue_index_after_all(c->queue->index);
-    const enum err err = end.size > 0 ? queue_items_seek(c->queue, end, &c->items) : 0;
-
-    return start(c, key_cursor_seek_before(c->rows, end), err);
+    c->item_err = end.size > 0 ? queue_items_seek(c->queue, end, &c->items) : 0;
+    return start(c, key_cursor_seek_before(c->rows, end));
 }
 
 enum err queue_cursor_step(struct queue_cursor *c)
 {
+    if (c->item_err != 0)
+        return c->item_err;
     advance(c);
     return settle(c);
 }

@@ -23,6 +23,9 @@ struct queue_cursor {
     enum queue_stops stops;
     bool is_backward;
     enum err row_err; /* the result of the last move of `rows` */
+    /* An abbreviated key could not be read. The order of the remaining keys is then unknown, so all
+     * steps fail until the next seek. */
+    enum err item_err;
     /* The cursor reads one index item ahead, into at.item. That item may belong to a later key. */
     bool has_item; /* false at the end of the index */
     struct bytes item_key;
