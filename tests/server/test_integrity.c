@@ -5,6 +5,7 @@
 
 #include "../store/store_test.h"
 #include "../suite.h"
+#include "server/tasks/limits.h"
 #include "server_test.h"
 #include "wire/txn.h"
 
@@ -810,6 +811,33 @@ START_TEST(a_pass_has_the_leases)
 }
 END_TEST
 
+static raft_time pause_after_scrub(raft_time took_ms)
+{
+    scrubber_ops.take(&m.s, m.now, m.scrubber);
+    scrubber_ops.work(m.scrubber);
+    m.now += took_ms;
+    scrubber_ops.done(&m.s, m.now, m.scrubber);
+    return scrubber_ops.due(&m.s, 0) - m.now;
+}
+
+START_TEST(the_scrubber_pauses_longer_after_a_slow_step)
+{
+    bytes_auto_t steps = {.limit = BYTES_NO_LIMIT};
+
+    a_leader_of(1);
+    m.s.scrub_ms = 500;
+    apply_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    for (unsigned key = 0; key < 4 * SCRUB_RECORDS; key++)
+        txn_append(&steps, &(struct txn_step){.kind = TXN_PUT, .key = view_of(&key, sizeof key)});
+    apply_command((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+
+    ck_assert_uint_eq(pause_after_scrub(1), 500);
+    ck_assert_uint_eq(pause_after_scrub(40), 2000);
+    ck_assert_uint_eq(pause_after_scrub(60000), 5000);
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_majority_gets_a_mismatch,
           an_old_agreement_does_not_count, a_leader_that_differs_from_a_majority_is_quarantined_and_hands_over,
           three_different_hashes_are_no_majority, a_quarantined_member_does_not_count,
@@ -825,4 +853,5 @@ TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_
           a_quarantine_during_an_apply_asks_for_that_batch, a_snapshot_ends_the_quarantine,
           the_only_voter_stays_quarantined_and_changes_nothing,
           the_quarantine_names_an_entry_that_failed_during_the_start,
-          a_compaction_before_the_quarantine_keeps_the_log_and_the_member, a_pass_has_the_leases)
+          a_compaction_before_the_quarantine_keeps_the_log_and_the_member, a_pass_has_the_leases,
+          the_scrubber_pauses_longer_after_a_slow_step)

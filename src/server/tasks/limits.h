@@ -214,6 +214,11 @@ constexpr unsigned SCRUB_RECORDS = 512;
 /* Maximum number of bytes that the scrubber verifies at a time. The last value may exceed the
  * limit. */
 constexpr size_t SCRUB_BYTES = 1 << 20;
+/* After a slow step, the scrubber pauses for this multiple of the step's duration. Checking the
+ * pages of a large store would otherwise cost a busy member a tenth of its throughput. */
+constexpr unsigned SCRUB_PAUSE_FACTOR = 50;
+/* The limit of such a pause, as a multiple of the usual one, so that a pass ends on a slow disk. */
+constexpr unsigned SCRUB_LONGEST_PAUSE_FACTOR = 10;
 /* The scrubber's pause after a pass over the whole store, as a multiple of its usual pause. */
 constexpr unsigned SCRUB_PASS_FACTOR = 120;
 

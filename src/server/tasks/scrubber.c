@@ -5,6 +5,7 @@
  * It verifies SCRUB_RECORDS records every scrub_ms: a store of ten million keys takes some three
  * hours, at no noticeable load. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/err.h"
 #include "base/logger.h"
@@ -24,6 +25,7 @@ enum scrubber_part { PART_PAGES, PART_KEYS, PART_LEASES, PART_USERS, PART_HISTOR
 struct scrubber_job {
     struct task_context c;
     enum scrubber_step step;
+    raft_time began;
     char reason[KV_REASON_MAX];
     enum scrubber_part part;
     struct bytes after; /* the last key or lease that was verified */
@@ -56,12 +58,13 @@ static raft_time scrubber_due(const struct shared *s, unsigned)
     return shared_is_ending(s) ? RAFT_NEVER : g->scrub_at;
 }
 
-static void scrubber_take(struct shared *s, raft_time, void *job)
+static void scrubber_take(struct shared *s, raft_time now, void *job)
 {
     struct integrity *g = &s->integrity;
     struct scrubber_job *j = job;
 
     memcpy(j->reason, g->reason, sizeof j->reason);
+    j->began = now;
     j->step = g->quarantined ? SCRUBBER_MARK : SCRUBBER_SCRUB;
 }
 
@@ -143,11 +146,16 @@ static void begin_pass(struct scrubber_job *j)
     j->history = (struct kv_history_pass){};
 }
 
+static raft_time pause_after(const struct shared *s, raft_time took_ms)
+{
+    return MIN(MAX(SCRUB_PAUSE_FACTOR * took_ms, s->scrub_ms), SCRUB_LONGEST_PAUSE_FACTOR * s->scrub_ms);
+}
+
 static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job *j)
 {
     struct integrity *g = &s->integrity;
 
-    g->scrub_at = now + s->scrub_ms;
+    g->scrub_at = now + pause_after(s, now - MIN(j->began, now));
     g->scrubbed += j->looked;
     if (j->err == ERR_CORRUPT) {
         g->corrupt++;
