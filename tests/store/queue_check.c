@@ -97,6 +97,8 @@ static void check_newest_records(struct kv_read_txn *t, struct queue *rebuilt)
         CHECK(err == 0 || err == ERR_NOT_FOUND);
         if (err == 0 || key_has_creation(&k))
             CHECK(queue_items_find(&t->queue, k.key, &item) == 0);
+        if (err == 0)
+            CHECK(!item.is_merged);
         if (k.presence == PRESENCE_CREATED) {
             created.keys++;
             created.bytes += current.size;

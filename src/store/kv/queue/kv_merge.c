@@ -68,13 +68,14 @@ struct slice {
 struct slice_record {
     struct view key;
     struct view value; /* as it is stored in the table; empty for a deletion */
-    bool removes_item; /* true if writing it removes the key from the index */
+    bool has_item;
+    struct queue_item item;
 };
 
 static void add_to_slice(struct slice *slice, const struct key_state *k, const MDB_val *value)
 {
     const struct slice_record r = {
-        .key.size = k->key.size, .value.size = value->mv_size, .removes_item = key_has_item_with_base(k)};
+        .key.size = k->key.size, .value.size = value->mv_size, .has_item = k->has_item, .item = k->item};
 
     bytes_append(&slice->records, &r, sizeof r);
     bytes_append(&slice->records, k->key.data, r.key.size);
@@ -203,9 +204,20 @@ static enum err put_row(struct key_cursor *c, const struct slice_record *r)
     return 0;
 }
 
+/* A creation keeps its item (Q6). The mark saves a search in the table when it is dropped. */
+static enum err retire_item(struct queue *q, struct view key, struct queue_item item)
+{
+    if (item.effect.kind != QUEUE_CREATION)
+        return queue_items_remove(q, key);
+    if (item.is_merged)
+        return 0;
+    item.is_merged = true;
+    return queue_items_set(q, key, item);
+}
+
 static enum err write_record(struct kv_store *s, const struct slice_record *r)
 {
-    const enum err err = r->removes_item ? queue_items_remove(&s->open.queue, r->key) : 0;
+    const enum err err = r->has_item ? retire_item(&s->open.queue, r->key, r->item) : 0;
 
     if (err != 0)
         return err;
@@ -245,20 +257,28 @@ static enum err merge_slice(struct merging *m, struct bytes *buffer)
 
 /* ---- the beginning of the queue ---- */
 
+/* Returns ERR_NOT_FOUND unless the key has a current record. */
+static enum err find_current(struct queue_cursor *c, struct view key)
+{
+    struct queued current;
+    const enum err err = queue_cursor_find(c, key);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    return queue_find_current(c->queue, &c->at, &current);
+}
+
 /* Returns ERR_NOT_FOUND if the record is obsolete, and then removes it from the index. */
 static enum err check_current(struct queue_cursor *c, const struct queued *r)
 {
     struct queue_item newest;
-    struct queued current;
     enum err err = queue_items_find(c->queue, r->key, &newest);
 
     if (err != 0)
         return err;
     if (newest.position != (uint32_t)r->position)
         return ERR_NOT_FOUND;
-    err = queue_cursor_find(c, r->key);
-    if (err == 0 || err == ERR_NOT_FOUND)
-        err = queue_find_current(c->queue, &c->at, &current);
+    err = newest.is_merged ? ERR_NOT_FOUND : find_current(c, r->key);
     if (err != ERR_NOT_FOUND)
         return err;
     err = queue_items_remove(c->queue, r->key);

@@ -19,8 +19,8 @@ struct [[gnu::packed]] packed_item {
     union queue_base base;
     uint32_t position;
     uint16_t shared, suffix_size;
-    uint8_t kind : 7; /* enum queue_kind */
-    bool is_abbreviated : 1;
+    uint8_t kind : 6; /* enum queue_kind */
+    bool is_abbreviated : 1, is_merged : 1;
     uint8_t suffix[];
 };
 
@@ -166,7 +166,8 @@ static struct queue_item read_item(const struct leaf *leaf, size_t offset, struc
     }
     return (struct queue_item){.effect = {(enum queue_kind)item->kind, item->base},
                                .position = item->position,
-                               .is_abbreviated = item->is_abbreviated};
+                               .is_abbreviated = item->is_abbreviated,
+                               .is_merged = item->is_merged};
 }
 
 bool queue_index_next(struct queue_iterator *it, struct bytes *key, struct queue_item *out)
@@ -362,8 +363,9 @@ static void append_item(struct bytes *draft, size_t bound_size, struct view key,
                                        .position = item.position,
                                        .shared = (uint16_t)shared,
                                        .suffix_size = (uint16_t)(key.size - shared),
-                                       .kind = item.effect.kind & 0x7f,
-                                       .is_abbreviated = item.is_abbreviated};
+                                       .kind = item.effect.kind & 0x3f,
+                                       .is_abbreviated = item.is_abbreviated,
+                                       .is_merged = item.is_merged};
 
     CHECK(key.size <= RECORD_KEY_MAX);
     CHECK(item.effect.kind != QUEUE_CANCELLATION); /* Q1 */

@@ -36,6 +36,7 @@ struct queue_item {
     struct queue_effect effect;
     uint32_t position;   /* the low bits of the record's position */
     bool is_abbreviated; /* true if the index has only the beginning of the key (queue_items.h) */
+    bool is_merged;      /* true only for a creation that is known to be obsolete */
 };
 
 /* A position between two items. It is valid until the index changes. */
