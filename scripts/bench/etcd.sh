@@ -22,9 +22,10 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256'
-    [bulk]='keys=1000000 value=256' [deleting]='keys=1000000 value=256'
-    [leased]='keys=1000000 value=256' [long]='keys=200000 value=256 padding=600' [large]='keys=200 value=200000'
+million='keys=1000000 value=256'
+declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]=$million
+    [bulk]=$million [growing]=$million [deleting]=$million [leased]=$million
+    [long]='keys=200000 value=256 padding=600' [large]='keys=200 value=200000'
     [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
 # The store, the name of the line, "cloud" if it is a default line on cloud disks, its measure_
 # function, and the two arguments of that function.
@@ -55,9 +56,10 @@ million|restart-all||restart|all
 million|churn-million|cloud|leader|churn
 million|create-million|cloud|leader|create
 bulk|batch-million|cloud|leader|batch calls=8
-bulk|batch-new-million|cloud|leader|batch-new calls=8
-bulk|range-after-batch|cloud|leader|get
-bulk|create-after-batch|cloud|leader|create
+growing|batch-new-million|cloud|leader|batch-new calls=8
+growing|range-after-batch|cloud|leader|get
+growing|create-after-batch|cloud|leader|create
+growing|restart-after-batch||restart|follower
 deleting|batch-churn|cloud|leader|batch-churn calls=8
 leased|batch-expiring|cloud|leader|batch-expiring calls=8
 leased|batch-one-lease|cloud|leader|batch-new calls=8 lease=1
