@@ -521,7 +521,8 @@ START_TEST(interleaved_runs_bypass_the_queue)
     for (unsigned n = 0; n < 100; n++)
         change_keys(TXN_PUT, n, runs, KEYS / runs);
 
-    ck_assert_uint_le(store->open.state.queue.count, 2 * runs * KV_ADJACENT_CHANGES); /* some start again */
+    /* A run starts again if another one displaces it. */
+    ck_assert_uint_le(store->open.state.queue.count, 2 * runs * KV_ADJACENT_CHANGES);
     commit();
 }
 END_TEST

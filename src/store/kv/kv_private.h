@@ -158,7 +158,7 @@ struct kv_store {
         struct queue_cursor keys; /* at the key of the last lookup */
         bool is_index_pinned;     /* true if readers keep too many versions of the index */
         uint64_t queue_limit;     /* the length at which the queue is full */
-        uint64_t offered_weight;  /* of the writes that were meant for the queue, even if it was full */
+        uint64_t offered_weight;  /* of the writes for the queue, even if it was full */
         uint64_t direct_weight;   /* of the other writes of keys */
         struct adjacency adjacency;
         struct kv_merge merge;

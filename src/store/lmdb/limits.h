@@ -13,8 +13,8 @@ constexpr unsigned ENV_KEY_MAX = 511;
 constexpr unsigned ENV_TABLES_MAX = 16;
 /* Maximum number of integers that env_numbers_put can store in one record. */
 constexpr unsigned ENV_NUMBERS_MAX = 7;
-/* Number of read transactions that LMDB allows beyond the environment's readers: one that holds back
- * free pages, and others so that tools such as mdb_stat can read the file. */
+/* Number of read transactions that LMDB allows beyond the environment's readers: one that holds
+ * back free pages, and others so that tools such as mdb_stat can read the file. */
 constexpr unsigned ENV_RESERVED_READERS = 8;
 /* Minimum free disk space for creating an environment, in bytes. */
 constexpr unsigned ENV_DISK_START_BYTES = 256 << 10;

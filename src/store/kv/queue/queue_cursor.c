@@ -67,7 +67,8 @@ static void skip_obsolete_items(struct queue_cursor *c)
     } else if (has_next_row) {
         struct queue_iterator limit;
 
-        if (queue_items_seek(c->queue, c->rows->key, &limit) == 0) /* otherwise a step finds the error */
+        /* After an error nothing is skipped, so that a later step reports it. */
+        if (queue_items_seek(c->queue, c->rows->key, &limit) == 0)
             queue_index_skip_forward(&c->items, limit);
     } else {
         queue_index_skip_forward(&c->items, queue_index_after_all(index));

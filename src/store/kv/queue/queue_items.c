@@ -109,7 +109,7 @@ enum err queue_items_set(struct queue *q, struct view key, struct queue_item ite
         return err;
     if (err == 0)
         queue_index_set(q->index, c.abbreviation, NULL);
-    if (err == 0 && !view_equal(c.whole_key, key)) { /* the other key's abbreviation is ambiguous now */
+    if (err == 0 && !view_equal(c.whole_key, key)) { /* its abbreviation is ambiguous now */
         c.item.is_abbreviated = false;
         queue_index_set(q->index, c.whole_key, &c.item);
     }
