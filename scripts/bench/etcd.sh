@@ -43,7 +43,7 @@ small|edit|cloud|leader|edit
 small|job-single|cloud|leader|job calls=1
 objects|update-500|cloud|leader|update watches=64 rate=500
 objects|update-64-watches|cloud|leader|update watches=64
-objects|update-compacting|cloud|leader|update watches=64|compact calls=1 rate=1 period=3
+objects|update-compacting|cloud|leader|update watches=64|compact calls=1 rate=1 period=3 seconds=12
 objects|list||leader|list calls=1
 objects|list-beside-update|cloud|leader|list calls=1|update calls=8
 objects|churn|cloud|leader|churn
@@ -61,7 +61,7 @@ growing|range-after-batch|cloud|leader|get
 growing|create-after-batch|cloud|leader|create
 growing|restart-after-batch||restart|follower
 deleting|batch-churn|cloud|leader|batch-churn calls=8
-leased|batch-expiring|cloud|leader|batch-expiring calls=8
+leased|batch-expiring|cloud|leader|batch-expiring calls=8 seconds=40
 leased|batch-one-lease|cloud|leader|batch-new calls=8 lease=1
 long|batch-long|cloud|leader|batch calls=8
 long|batch-new-long|cloud|leader|batch-new calls=8

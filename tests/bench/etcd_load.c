@@ -44,7 +44,7 @@ static const char usage[] =
     "  job     Put at the end of the caller's queue, Range of its first key, and DeleteRange of that\n"
     "  lock    Lock and Unlock of a lock at random; each caller has its own lease, unless lease=1\n"
     "  batch-expiring  LeaseGrant of 20 s, and batch-new with that lease\n"
-    "  compact Range, and Compact to the revision that the previous Range has seen; needs writes beside it\n"
+    "  compact Put of a mark, and Compact to the revision of the previous mark; needs calls=1\n"
     "The calls are concurrent, and are spread over the ports. Options:\n"
     "  warm_up=N      seconds of load before the measurement (1)\n"
     "  count=N        make N calls in all, without a warm-up or a time limit\n"

@@ -508,20 +508,20 @@ static bool check_unlock(struct caller *c, struct view message)
 
 /* ---- compaction, as Kubernetes does it: up to the revision of the previous turn ---- */
 
-static bool check_current_revision(struct caller *c, struct view message)
+static void make_compaction_mark(struct caller *, struct bytes *out)
 {
-    struct etcd_range_response response;
+    pb_encode(out, etcd_put_request, &(struct etcd_put_request){.key = view_of_text("/compaction")});
+}
 
-    if (!pb_decode(etcd_range_response, message, &response))
-        return false;
-    c->compact_revision = c->seen_revision;
-    c->seen_revision = revision_in(response.header);
-    return c->seen_revision > c->compact_revision;
+static bool check_compaction_mark(struct caller *c, struct view message)
+{
+    c->compact_revision = c->put.revision;
+    return check_noted_put(c, message);
 }
 
 static void make_compaction(struct caller *c, struct bytes *out)
 {
-    const int64_t revision = c->compact_revision != 0 ? c->compact_revision : c->seen_revision - 1;
+    const int64_t revision = c->compact_revision != 0 ? c->compact_revision : c->put.revision - 1;
 
     pb_encode(out, etcd_revision_request, &(struct etcd_revision_request){.revision = revision});
 }
@@ -554,6 +554,6 @@ const struct mode modes[MODES] = {
               {{"/v3lockpb.Lock/Lock", make_lock, check_lock, .writes_one_key = false},
                {"/v3lockpb.Lock/Unlock", make_unlock, check_unlock, .writes_one_key = false}}},
     [COMPACT] = {"compact",
-                 {{KV "Range", make_get, check_current_revision, .writes_one_key = false},
+                 {{KV "Put", make_compaction_mark, check_compaction_mark, .writes_one_key = false},
                   {KV "Compact", make_compaction, has_revision, .writes_one_key = false}}},
 };

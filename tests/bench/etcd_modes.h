@@ -45,10 +45,10 @@ struct caller {
     struct {
         uint64_t stamp; /* the first bytes of the value */
         int64_t revision;
-    } put;                                   /* of an edit or a job, for the Range that follows */
-    struct key_name own_key;                 /* of a job or a held lock */
-    int64_t lease;                           /* for locks and expiring keys */
-    int64_t seen_revision, compact_revision; /* in this compaction, and in the last one */
+    } put;                   /* of an edit or a job, for the Range that follows */
+    struct key_name own_key; /* of a job or a held lock */
+    int64_t lease;           /* for locks and expiring keys */
+    int64_t compact_revision;
     struct holder holder;
 };
 

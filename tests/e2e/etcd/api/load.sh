@@ -65,7 +65,7 @@ equals "new keys are created" 0 "$(errors_of create count=200 tls="$dir")"
 equals "also 100 in one transaction" '20 0' "$(counts_of batch-new count=20 tls="$dir")"
 equals "also with a new lease for each transaction" '20 0' "$(counts_of batch-expiring count=20 tls="$dir")"
 equals "also long ones" '20 0' "$(counts_of batch-new count=20 padding=600 tls="$dir")"
-equals "the history is compacted, but not again without writes" '1 1' "$(counts_of compact count=2 calls=1 tls="$dir")"
+equals "the history is compacted repeatedly" '3 0' "$(counts_of compact count=3 calls=1 tls="$dir")"
 equals "transactions put and delete keys" '20 0' "$(counts_of batch-churn count=20 tls="$dir")"
 equals "single keys are deleted" 0 "$(errors_of churn count=200 tls="$dir")"
 equals "large values are written in transactions that the server accepts" 0 \
