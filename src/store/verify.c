@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/queue/queue_items.h"
 #include "store/limits.h"
 #include "store/lmdb/env.h"
 #include "store/log/log_applied.h"

@@ -12,6 +12,7 @@
 #include "queue_check.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/kv_salvage.h"
+#include "store/kv/queue/queue_items.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"

@@ -13,6 +13,7 @@
 #include "store/disk/limits.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
+#include "store/kv/queue/queue_items.h"
 
 void kv_dump_pause(uint64_t began, const atomic_bool *cancel)
 {

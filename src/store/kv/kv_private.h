@@ -398,8 +398,8 @@ uint64_t kv_merge_budget(const struct kv_store *s);
 /* Records how much the open transaction may add to the file. Only the applier may call it. */
 void kv_update_pending(struct kv_store *s);
 /* Releases free pages after a commit, if the disk needs the space. `used_before` is the store's
- * size before the commit, including its history. */
-void kv_return_pages(struct kv_store *s, uint64_t used_before);
+ * size before the commit, including its history. The file may keep `held` more free bytes. */
+void kv_return_pages(struct kv_store *s, uint64_t used_before, uint64_t held);
 /* Returns whether the file is near its maximum size, so that new data must fit in its free pages.
  * This is the case if ulimit -f allows less than 2 * KV_DISK_RESERVE bytes of growth. On a file
  * system that cannot release free pages, it is also the case if less than KV_DISK_NEAR_BYTES of the

@@ -7,6 +7,7 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/kv_txn.h"
 #include "store/kv/limits.h"
+#include "store/kv/queue/queue_items.h"
 #include "wire/txn.h"
 
 /* A number for the file of a reader that has begun since env.moves was `before`. */

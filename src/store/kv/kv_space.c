@@ -177,12 +177,12 @@ void kv_update_pending(struct kv_store *s)
 /* Pages can be returned only two commits after they were freed, a short reader may hold them, and
  * one call of env_trim is brief. So a store that has shrunk goes on for some commits, also without
  * entries: writes may be waiting for that space. */
-void kv_return_pages(struct kv_store *s, uint64_t used_before)
+void kv_return_pages(struct kv_store *s, uint64_t used_before, uint64_t held)
 {
     const uint64_t used = kv_all_committed(s);
     /* The history's single pages break up runs of free ones, so the file creeps up for long. */
     const uint64_t max = MIN(s->max_size + atomic_load(&s->queue_committed), used + used / KV_FREE_PART);
-    const enum env_trimmed trimmed = env_trim(s->env, used, max + kv_queue_held_bytes(s));
+    const enum env_trimmed trimmed = env_trim(s->env, used, max + held);
 
     if (trimmed == ENV_TRIM_NEEDLESS)
         s->returns_left = 0;

@@ -29,6 +29,7 @@
 #include "store/kv/kv_bookmarks.h"
 #include "store/kv/kv_command.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/queue/queue_items.h"
 
 /* ---- opening ---- */
 
@@ -349,7 +350,7 @@ static enum err reclaim_after_failure(struct kv_store *s)
     err = commit_empty(s);
     if (err != 0 && err != ERR_NO_SPACE)
         return err;
-    kv_return_pages(s, kv_all_committed(s));
+    kv_return_pages(s, kv_all_committed(s), 0);
     return ERR_NO_SPACE;
 }
 
@@ -480,7 +481,7 @@ static enum err commit_and_return_pages(struct kv_store *s)
     if (err == 0 && needs_freed_pages(s, before))
         (void)commit_empty(s); /* the commit is valid in any case */
     if (err == 0)
-        kv_return_pages(s, before);
+        kv_return_pages(s, before, kv_queue_held_bytes(s));
     else if (err == ERR_NO_SPACE)
         err = reclaim_after_failure(s);
     env_work_end(s->env);

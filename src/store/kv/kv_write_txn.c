@@ -79,12 +79,13 @@ static enum err find_leased(void *context, uint64_t lease, struct view *key)
 
 static enum err write_key(struct kv_store *s, const struct key_change *change)
 {
+    const uint64_t offered_before = s->open.offered_weight;
     enum err err = kv_queue_write(s, change);
 
     s->open.state.records -= s->open.found_hash;
     if (err == 0 && kv_has_index(&s->open.state))
         err = kv_record_update_index(&s->open.cursors, &s->open.found, &change->record);
-    return err;
+    return err == 0 ? kv_merge_if_crowded(s, s->open.offered_weight - offered_before) : err;
 }
 
 static enum err write_record(struct kv_store *s, const struct key_change *change)

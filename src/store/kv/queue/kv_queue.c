@@ -252,7 +252,5 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
         return write_directly(s, change);
     }
     s->open.offered_weight += weight;
-    const enum err err = queue_unless_full(s, change);
-
-    return err == 0 ? kv_merge_if_crowded(s, weight) : err;
+    return queue_unless_full(s, change);
 }

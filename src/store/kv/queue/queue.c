@@ -18,7 +18,6 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
-#include "store/kv/queue/queue_items.h"
 
 enum { BASE_AT = 8, KEY_SIZE_AT = 16, VALUE_SIZE_AT = 20, KEY_AT = QUEUE_RECORD_HEAD };
 
@@ -83,11 +82,6 @@ void queue_close(struct queue *q)
 
 /* ---- reading ---- */
 
-static bool is_held(const struct queue *q, uint64_t position)
-{
-    return position >= q->extent->end - q->held.size;
-}
-
 /* Finds the stored piece that has the position, and the position at which that piece ends. */
 static enum err find_piece(struct queue *q, uint64_t position, MDB_val *piece, uint64_t *end)
 {
@@ -111,7 +105,7 @@ static enum err locate(struct queue *q, uint64_t position, struct view *rest)
     MDB_val piece = env_val(bytes_view(&q->held));
     uint64_t end = q->extent->end;
 
-    if (!is_held(q, position)) {
+    if (!queue_is_held(q, position)) {
         const enum err err = find_piece(q, position, &piece, &end);
 
         if (err != 0)
@@ -168,18 +162,6 @@ enum presence queue_presence(const struct queue *q, const struct key_state *k)
     if (kv_record_head(k->key, &k->row, &row, &hash) != 0)
         return PRESENCE_STORED;
     return row.revision == k->item.effect.base.revision ? PRESENCE_DELETED : PRESENCE_STORED;
-}
-
-enum err queue_look_up(struct queue *q, struct view key, const MDB_val *row, struct key_state *out)
-{
-    *out = (struct key_state){.key = key, .has_row = row != NULL};
-    const enum err err = queue_items_find(q, key, &out->item);
-
-    if (out->has_row)
-        out->row = *row;
-    out->has_item = err == 0;
-    out->presence = queue_presence(q, out);
-    return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 enum err queue_read_item(struct queue *q, struct queue_item item, struct queued *out)
@@ -255,49 +237,6 @@ enum err queue_count_keys(const struct queue *q, const struct key_table *table, 
     return err;
 }
 
-/* A key that is created and deleted leaves nothing for scans to skip. */
-static enum err index_record(struct queue *q, struct view key, struct queue_effect effect, uint64_t position)
-{
-    if (effect.kind == QUEUE_CANCELLATION)
-        return queue_items_remove(q, key);
-    return queue_items_set(q, key, (struct queue_item){.effect = effect, .position = (uint32_t)position});
-}
-
-static enum err index_records(struct queue *q)
-{
-    uint64_t position = q->extent->begin;
-    uint64_t count = 0;
-
-    while (position < q->extent->end && count < q->extent->count) {
-        struct queued r;
-        enum err err = queue_read(q, position, &r);
-
-        if (err != 0 && !is_held(q, position))
-            return err;
-        if (err != 0) {
-            position++; /* the checksum shows where the next intact record begins */
-            continue;
-        }
-        err = index_record(q, r.key, r.effect, position);
-        if (err != 0)
-            return err;
-        position += r.size;
-        count++;
-    }
-    if (position != q->extent->end || count != q->extent->count)
-        return ERR_CORRUPT;
-    return 0;
-}
-
-enum err queue_build_index(struct queue *q, struct queue_versions *versions)
-{
-    q->index = queue_versions_begin(versions);
-    queue_index_clear(q->index);
-    const enum err err = index_records(q);
-    queue_versions_commit(versions);
-    return err;
-}
-
 void queue_hold_piece(struct queue *q, struct view key, struct view piece)
 {
     const MDB_val piece_key = env_val(key);
@@ -333,7 +272,8 @@ static enum err write_held(struct queue *q)
     return env_error(q->env, rc);
 }
 
-enum err queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest)
+enum err queue_add_record(struct queue *q, struct view key, struct queue_effect effect, struct view head,
+                          struct view rest)
 {
     const size_t size = KEY_AT + key.size + head.size + rest.size;
     uint8_t *bytes = NULL;
@@ -358,7 +298,7 @@ enum err queue_append(struct queue *q, struct view key, struct queue_effect effe
     bytes_append(&q->held, rest.data, rest.size);
     q->extent->end += size;
     q->extent->count++;
-    return index_record(q, view_of(bytes + KEY_AT, key.size), effect, q->extent->end - size);
+    return 0;
 }
 
 /* A corrupt row may have another size than when it was counted. */

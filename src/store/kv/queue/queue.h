@@ -108,6 +108,11 @@ static inline bool key_has_item_with_base(const struct key_state *k)
     return k->has_item && k->item.effect.kind != QUEUE_CREATION;
 }
 
+static inline bool queue_is_held(const struct queue *q, uint64_t position)
+{
+    return position >= q->extent->end - q->held.size;
+}
+
 static inline bool queue_is_in_file(const struct queue *q, const MDB_val *data)
 {
     return q->reader == NULL || env_holds(q->reader, data->mv_data, data->mv_size);
@@ -119,25 +124,21 @@ static inline bool queue_is_in_file(const struct queue *q, const MDB_val *data)
 enum err queue_read(struct queue *q, uint64_t position, struct queued *out);
 enum err queue_read_item(struct queue *q, struct queue_item item, struct queued *out);
 enum presence queue_presence(const struct queue *q, const struct key_state *k);
-/* `row` is NULL if the table lacks the key. It sets *out even if it returns ERR_CORRUPT. */
-enum err queue_look_up(struct queue *q, struct view key, const MDB_val *row, struct key_state *out);
 /* Reads the key's current record. Returns ERR_NOT_FOUND if the table is up to date. */
 enum err queue_find_current(struct queue *q, const struct key_state *k, struct queued *out);
 /* Sets *value to the key's stored value, or returns ERR_NOT_FOUND. It may repoint k->key. */
 enum err queue_value(struct queue *q, struct key_state *k, MDB_val *value);
 enum err queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys);
 
-/* Reads all records into a new version, and sets q->index to it. After ERR_CORRUPT it has the
- * intact records that precede the corruption, and also the later ones if they are in q->held. */
-enum err queue_build_index(struct queue *q, struct queue_versions *versions);
 /* Copies a row of the queue's table to its place in q->held, which must span the whole extent. It
  * ignores a row that does not belong there. This is for salvaging a corrupt store. */
 void queue_hold_piece(struct queue *q, struct view key, struct view piece);
 
 /* ---- writing ---- */
 
-/* Appends a record whose value is `head` and `rest`. Its revision must exceed that of its base. */
-enum err queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest);
+/* Works like queue_append (queue_items.h), but does not update the index. */
+enum err queue_add_record(struct queue *q, struct view key, struct queue_effect effect, struct view head,
+                          struct view rest);
 /* Takes a key out of the extent's totals, when its current record becomes obsolete. `value_size` is
  * that of its creation or hidden row. */
 void queue_uncount(struct queue *q, const struct key_state *k, size_t value_size);

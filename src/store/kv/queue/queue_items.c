@@ -133,3 +133,68 @@ enum err queue_items_remove(struct queue *q, struct view key)
         queue_index_set(q->index, c.abbreviation, NULL);
     return 0;
 }
+
+/* ---- keys and records ---- */
+
+enum err queue_look_up(struct queue *q, struct view key, const MDB_val *row, struct key_state *out)
+{
+    *out = (struct key_state){.key = key, .has_row = row != NULL};
+    const enum err err = queue_items_find(q, key, &out->item);
+
+    if (out->has_row)
+        out->row = *row;
+    out->has_item = err == 0;
+    out->presence = queue_presence(q, out);
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* A key that is created and deleted leaves nothing for scans to skip. */
+static enum err index_record(struct queue *q, struct view key, struct queue_effect effect, uint64_t position)
+{
+    if (effect.kind == QUEUE_CANCELLATION)
+        return queue_items_remove(q, key);
+    return queue_items_set(q, key, (struct queue_item){.effect = effect, .position = (uint32_t)position});
+}
+
+static enum err index_records(struct queue *q)
+{
+    uint64_t position = q->extent->begin;
+    uint64_t count = 0;
+
+    while (position < q->extent->end && count < q->extent->count) {
+        struct queued r;
+        enum err err = queue_read(q, position, &r);
+
+        if (err != 0 && !queue_is_held(q, position))
+            return err;
+        if (err != 0) {
+            position++; /* the checksum shows where the next intact record begins */
+            continue;
+        }
+        err = index_record(q, r.key, r.effect, position);
+        if (err != 0)
+            return err;
+        position += r.size;
+        count++;
+    }
+    if (position != q->extent->end || count != q->extent->count)
+        return ERR_CORRUPT;
+    return 0;
+}
+
+enum err queue_build_index(struct queue *q, struct queue_versions *versions)
+{
+    q->index = queue_versions_begin(versions);
+    queue_index_clear(q->index);
+    const enum err err = index_records(q);
+    queue_versions_commit(versions);
+    return err;
+}
+
+enum err queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest)
+{
+    const uint64_t position = q->extent->end;
+    const enum err err = queue_add_record(q, key, effect, head, rest);
+
+    return err == 0 ? index_record(q, key, effect, position) : err;
+}

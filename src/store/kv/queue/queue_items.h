@@ -1,4 +1,4 @@
-/* queue_items.h -- accesses the queue's index (queue_index.h) by whole keys.
+/* queue_items.h -- fills and searches the queue's index (queue_index.h), by whole keys.
  *
  * The index is limited in size, so long keys would keep the queue too short to be of use. It
  * therefore has only their beginnings, called abbreviations, and the rest is read from the queued
@@ -19,5 +19,14 @@ enum err queue_items_expand(struct queue *q, struct queue_item item, struct byte
 
 enum err queue_items_set(struct queue *q, struct view key, struct queue_item item);
 enum err queue_items_remove(struct queue *q, struct view key); /* the key need not have an item */
+
+/* `row` is NULL if the table lacks the key. It sets *out even if it returns ERR_CORRUPT. */
+enum err queue_look_up(struct queue *q, struct view key, const MDB_val *row, struct key_state *out);
+/* Reads all records into a new version, and sets q->index to it. After ERR_CORRUPT it has the
+ * intact records that precede the corruption, and also the later ones if they are in q->held. */
+enum err queue_build_index(struct queue *q, struct queue_versions *versions);
+/* Appends a record whose value is `head` and `rest`, and indexes it. Its revision must exceed that
+ * of its base. */
+enum err queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest);
 
 #endif
