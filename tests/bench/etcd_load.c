@@ -232,6 +232,7 @@ static void learn_mod_revisions(struct grpc_channel *channel)
     const struct mode *mode = load.mode;
 
     lister.call.channel = channel;
+    lister.list.reads_latest = true;
     load.mode = &modes[LIST];
     do {
         begin_call(&lister);

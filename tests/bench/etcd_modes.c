@@ -313,7 +313,7 @@ static void make_page(struct caller *c, struct bytes *out)
 
     if (c->list.seen > 0) {
         page.key = view_of(c->list.from, sizeof c->list.from);
-        page.revision = c->list.revision;
+        page.revision = c->list.reads_latest ? 0 : c->list.revision;
     }
     pb_encode(out, etcd_range_request, &page);
 }

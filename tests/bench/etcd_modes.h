@@ -41,6 +41,7 @@ struct caller {
         char from[KEY_SIZE + 1]; /* the last key, and the NUL that makes it the next possible one */
         unsigned seen;           /* keys of earlier pages */
         int64_t revision;
+        bool reads_latest; /* instead of that revision, which may be compacted meanwhile */
     } list;
     struct {
         uint64_t stamp; /* the first bytes of the value */
