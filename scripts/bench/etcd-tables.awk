@@ -1,7 +1,8 @@
 # etcd-tables.awk -- prints the tables of etcd.sh, and exits with 1 if any call has failed.
 # Each input record is LINE SYSTEM ROUND KIND FIGURE..., where "-" is an unavailable figure. The
 # figures of a load may be followed by FILE KB WRITES for each file on a cloud disk. The systems are
-# raftd and the variable `other`, which is etcd by default.
+# raftd and the variable `other`, which is etcd by default. A record LINE - - values LABEL, before
+# the figures of a line, names the kind of its values.
 
 BEGIN {
     if (other == "")
@@ -12,11 +13,16 @@ BEGIN {
     fields["restart"] = "ms"
 }
 
+$4 == "values" {
+    values[$1] = $5
+    next
+}
+
 {
     row = $4 == "beside" ? $1 " beside" : $1
     if (!(row in label)) {
         rows[++row_count] = row
-        label[row] = $4 == "beside" ? "  the load beside" : $1
+        label[row] = sprintf("%-19s %-6s", $4 == "beside" ? "  the load beside" : $1, values[$1])
     }
     if ($3 > rounds[row]) # a line can have fewer rounds than the others
         rounds[row] = $3
@@ -35,7 +41,7 @@ BEGIN {
 
 function add_file(file, kb, writes,    key) {
     sub(/^data\//, "", file)
-    key = sprintf("%-20s %-6s %-24s", row, $2, file)
+    key = sprintf("%s %-6s %-24s", label[row], $2, file)
     if (!(key in file_kb))
         files[++file_count] = key
     file_row[key] = row
@@ -112,19 +118,19 @@ function table(name_list, title_list,    count, name, title, c, i, heading, top,
         row = rows[i]
         if (!((row, name[1]) in has))
             continue
-        body = body sprintf("    %-20s", label[row])
+        body = body "    " label[row]
         for (c = 1; c <= count; c++)
             body = body " " cells(name[c])
         body = body "\n"
     }
     if (body != "")
-        printf "\n%24s%s\n%24s%s\n%s", "", top, "", bottom, body
+        printf "\n%30s%s\n%30s%s\n%s", "", top, "values", bottom, body
 }
 
 # Prints the means of the rounds, and omits the files with almost no writes.
 function file_table(    i, key, count) {
     if (file_count > 0)
-        printf "\n%56s%7s%7s\n", "", "KB", "writes"
+        printf "\n%62s%7s%7s\n", "", "KB", "writes"
     for (i = 1; i <= file_count; i++) {
         key = files[i]
         count = rounds[file_row[key]]

@@ -12,7 +12,7 @@
 #   -warm-up N        seconds of load before each measurement (1; on cloud disks 3; more for the
 #                     lines in which raftd's update queue takes longer to level off)
 #   -age N            writes before each of the three compactions that age a store (20000); may be 0
-#                     and is divided by 100 for the store of large values
+#                     and is divided by 100 for the stores of large values
 #   -plaintext        do not use TLS for clients and peers
 #   -etcd PROGRAM     by default Debian's newest, which is unpacked in the build directory
 #   -other PROGRAM    compare with this raftd instead of etcd
@@ -27,6 +27,7 @@ declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=
     [bulk]=$million [growing]=$million [deleting]=$million [leased]=$million
     [long]='keys=200000 value=256 padding=600' [large]='keys=200 value=200000'
     [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
+contents+=([objects-json]="${contents[objects]} json=1" [large-json]="${contents[large]} json=1")
 # The store, the name of the line, "cloud" if it is a default line on cloud disks, its measure_
 # function, and the two arguments of that function.
 lines='small|put|cloud|leader|put
@@ -44,11 +45,16 @@ small|job-single|cloud|leader|job calls=1
 objects|update-500|cloud|leader|update watches=64 rate=500
 objects|update-64-watches|cloud|leader|update watches=64
 objects|update-compacting|cloud|leader|update watches=64|compact calls=1 rate=1 period=3 seconds=12
-objects|list||leader|list calls=1
+objects|list|cloud|leader|list calls=1
+objects|range-object|cloud|leader|get
 objects|list-beside-update|cloud|leader|list calls=1|update calls=8
 objects|churn|cloud|leader|churn
 objects|create|cloud|leader|create
+objects-json|update-json|cloud|leader|update watches=64
+objects-json|list-json|cloud|leader|list calls=1
+objects-json|range-object-json|cloud|leader|get
 large|put-large|cloud|leader|put calls=8
+large-json|put-large-json|cloud|leader|put calls=8
 million|put-million|cloud|leader|put
 million|list-million||leader|list calls=1
 million|restart-follower||restart|follower
@@ -71,7 +77,8 @@ idle|quiet|cloud|once|put calls=1 rate=2 keys=12 value=500 warm_up=15 seconds=60
 
 # A shorter warm-up would flatter raftd, which postpones work until its update queue has filled.
 declare -A long_warm_ups=([update-64-watches]=20 [churn]=15 [put-million]=60 [churn-million]=45 [batch-million]=60
-    [update-compacting]=20 [batch-new-million]=30 [batch-churn]=45 [batch-expiring]=45 [batch-one-lease]=30 [batch-long]=15)
+    [update-compacting]=20 [batch-new-million]=30 [batch-churn]=45 [batch-expiring]=45 [batch-one-lease]=30 [batch-long]=15
+    [update-json]=20)
 
 arguments=("$@")
 disk=local rounds=1 seconds='' warm_up='' age=20000 scheme=https other=etcd selected=''
@@ -91,7 +98,7 @@ while [ $# -gt 0 ]; do
         shift
         ;;
     -plaintext) scheme=http ;;
-    -list) exec awk -F '|' '{ printf "%-8s %-20s %s\n", $1, $2, $3 }' <<<"$lines" ;;
+    -list) exec awk -F '|' '{ printf "%-12s %-20s %s\n", $1, $2, $3 }' <<<"$lines" ;;
     -h | -help | --help) usage 0 ;;
     *)
         cut -d '|' -f 1,2 <<<"$lines" | tr '|' '\n' | grep -qxF -- "$1" || usage 64 >&2
@@ -135,7 +142,7 @@ generate() { # PORTS 'MODE [OPTION...]' [OPTION...]
 # free pages, as it does after a long time in service.
 fill_and_age() { # SYSTEM
     local leader compactions revision response writes="calls=256 count=$age"
-    [ "$store" != large ] || writes="calls=8 count=$(((age + 99) / 100))"
+    [[ $store != large* ]] || writes="calls=8 count=$(((age + 99) / 100))"
     leader=$(leader_of "$1")
     [[ $(generate "$leader" 'fill calls=4') == *' 0' ]] || die "$1 has not taken all keys"
     for ((compactions = 0; age > 0 && compactions < 3; compactions++)); do
@@ -253,6 +260,12 @@ is_selected() {
     fi
 }
 
+record_kind_of_values() {
+    local kind=random
+    [[ ${contents[$store]} != *json=1* ]] || kind=JSON
+    [ "${load%% *}" = lock ] || echo "$line - - values $kind" >>"$scratch/results"
+}
+
 if [ -z "${programs[raftd]:-}" ]; then
     # shellcheck disable=SC2086 # a list of words
     install_to_build $packages_to_run openssl libfuse3-dev
@@ -281,6 +294,7 @@ while IFS='|' read -r store line on_cloud method load beside; do
         create_clusters
         filled=$store
     fi
+    record_kind_of_values
     measured_line=$line # for the long warm-up of the first round
     for ((round = 1; round <= rounds; round++)); do
         # raftd comes last, because it would drain its update queue during a long turn of etcd.

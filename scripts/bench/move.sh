@@ -123,7 +123,7 @@ export LC_ALL=C
 for ((round = 1; round <= rounds; round++)); do
     for system in raftd etcd; do repeat_if_disturbed "$scratch/results" measure; done
 done
-say "$(version_of raftd), $(version_of etcd); $keys keys of $value_size bytes; medians of $rounds rounds"
+say "$(version_of raftd), $(version_of etcd); $keys keys of $value_size random bytes; medians of $rounds rounds"
 say "$(describe_machine), data on $(file_system_of "$scratch")"
 printf '%-42s %7s %7s\n' seconds raftd etcd
 while read -r what; do

@@ -44,7 +44,8 @@ start_with_administrator -max-prefix-size filler/=1M
 for role in "${roles[@]}" modest; do
     tokens[$role]=$(raftctl user add "$role" "write:$role/" 2>/dev/null)
 done
-seq 20000 | sed "s|.*|{\"key\":\"lister/&\",\"value\":\"$(printf %01000d 0)\"}|" | quietly "raftctl import" raftctl import -
+head -c $((20000 * 750)) /dev/urandom | base64 -w 1000 |
+    awk '{ printf "{\"key\":\"lister/%d\",\"value\":\"%s\"}\n", NR, $0 }' | quietly "raftctl import" raftctl import -
 quietly "raftctl auth enable" raftctl auth enable -yes
 for ((round = 1; round <= rounds; round++)); do run_round; done
 

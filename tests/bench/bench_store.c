@@ -12,6 +12,7 @@
 #include "store/datadir.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
+#include "values.h"
 
 #define SIZE    (64ull << 30)
 #define VALUE   256u
@@ -57,9 +58,8 @@ static double quantile(unsigned count, double q)
 
 static struct entry *set_at(raft_index index, unsigned key)
 {
-    static uint8_t value[VALUE];
     char name[32];
-    struct command c = {.op = COMMAND_SET, .value = view_of(value, sizeof value)};
+    struct command c = {.op = COMMAND_SET, .value = values_next(VALUE)};
     struct entry *e;
 
     snprintf(name, sizeof name, "key/%09u", key);
@@ -234,6 +234,7 @@ int main(int argc, char **argv)
         DIE("%s", why.text);
     snprintf(log_path, sizeof log_path, "%s", datadir_path(d, DATADIR_LOG));
     snprintf(kv_path, sizeof kv_path, "%s", datadir_path(d, DATADIR_KV));
+    values_init(VALUES_RANDOM, VALUE);
     open_both("start, new");
     bench_log("log: write 1 entry, growing", 1, 2000, 0);
     bench_log("log: write 64 entries, growing", 64, 500, 0);

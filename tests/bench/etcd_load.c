@@ -20,6 +20,7 @@
 #include "grpc_client.h"
 #include "report.h"
 #include "transport.h"
+#include "values.h"
 
 #define PORTS_MAX     7u
 #define CHANNELS_MIN  4u /* rounded up, so that all ports have equally many */
@@ -51,6 +52,7 @@ static const char usage[] =
     "  rate=N         start N calls per second; latency is measured from the time a call was due\n"
     "  period=N       start them per N seconds instead\n"
     "  padding=N      append N bytes to each key that is written; only for fill, put and the batches\n"
+    "  json=1         write JSON like Kubernetes' objects instead of random bytes\n"
     "  skew=1         send nine calls in ten to a tenth of the keys\n"
     "  locks=N        choose among N locks (10000)\n"
     "  watches=N      watch one of 64 prefixes each, with prev_kv, on one more connection\n"
@@ -65,7 +67,7 @@ static const char usage[] =
 
 static struct {
     unsigned keys, value, calls, seconds, watches, key_watches, lease, warm_up, count, rate, period, skew, locks,
-        padding;
+        padding, json;
     unsigned ports[PORTS_MAX], port_count;
     const char *started;
 } options = {.keys = 10000, .value = 256, .calls = 64, .seconds = 4, .warm_up = 1, .period = 1, .locks = 10000};
@@ -325,7 +327,7 @@ static void read_number_option(const char *word)
                  {"seconds=", &options.seconds}, {"watches=", &options.watches}, {"warm_up=", &options.warm_up},
                  {"count=", &options.count},     {"rate=", &options.rate},       {"skew=", &options.skew},
                  {"locks=", &options.locks},     {"lease=", &options.lease},     {"key_watches=", &options.key_watches},
-                 {"period=", &options.period},   {"padding=", &options.padding}};
+                 {"period=", &options.period},   {"padding=", &options.padding}, {"json=", &options.json}};
 
     for (size_t i = 0; i < countof(known); i++) {
         if (view_starts_with(view_of_text(word), view_of_text(known[i].start))) {
@@ -454,6 +456,8 @@ int main(int argc, char **argv)
     int64_t shared_lease = 0;
 
     read_arguments(argc, argv);
+    if (load.mode != &modes[FIRST]) /* whose duration is part of a measured restart */
+        values_init(options.json != 0 ? VALUES_JSON : VALUES_RANDOM, options.value);
     channel = grpc_connect(options.ports[0]);
     if (options.lease != 0)
         shared_lease = grant_lease(channel);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "etcd/message/messages.h"
+#include "values.h"
 
 #define KV           "/etcdserverpb.KV/"
 #define KEY_FORMAT   ALL_KEYS "kind%02u/namespace/object-%010u"
@@ -27,7 +28,6 @@ static struct dataset dataset;
 static struct {
     unsigned filled;
     int64_t *mod_revisions; /* by key */
-    uint8_t *value;
 } state;
 
 void modes_init(struct dataset wanted)
@@ -36,9 +36,6 @@ void modes_init(struct dataset wanted)
     srandom((unsigned)clock_random());
     state.mod_revisions = xcalloc(dataset.keys, sizeof *state.mod_revisions);
     holders_init(dataset.locks);
-    state.value = xmalloc(dataset.value_size);
-    for (unsigned i = 0; i < dataset.value_size; i++)
-        state.value[i] = (uint8_t)random();
 }
 
 bool modes_have_filled(void)
@@ -94,11 +91,8 @@ static struct view padded(struct view name)
 
 static struct etcd_put_request put_named(struct view name)
 {
-    const uint64_t now_us = clock_now_us();
-
-    memcpy(state.value, &now_us, sizeof now_us); /* so that no write repeats a value */
     return (struct etcd_put_request){
-        .key = padded(name), .value = view_of(state.value, dataset.value_size), .lease = dataset.lease};
+        .key = padded(name), .value = values_next(dataset.value_size), .lease = dataset.lease};
 }
 
 static struct etcd_put_request put_of(unsigned key, struct key_name *name)
@@ -355,7 +349,7 @@ static void make_noted_put(struct caller *c, struct view name, struct bytes *out
 {
     const struct etcd_put_request put = put_named(name);
 
-    memcpy(&c->put.stamp, put.value.data, sizeof c->put.stamp);
+    c->put.value = put.value;
     pb_encode(out, etcd_put_request, &put);
 }
 
@@ -373,7 +367,7 @@ static bool shows_noted_put(const struct caller *c, const struct etcd_key_value 
 {
     if (record->mod_revision != c->put.revision)
         return false;
-    return memcmp(record->value.data, &c->put.stamp, sizeof c->put.stamp) == 0;
+    return view_equal(record->value, c->put.value);
 }
 
 static void make_edit(struct caller *c, struct bytes *out)

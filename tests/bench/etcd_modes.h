@@ -44,7 +44,7 @@ struct caller {
         bool reads_latest; /* instead of that revision, which may be compacted meanwhile */
     } list;
     struct {
-        uint64_t stamp; /* the first bytes of the value */
+        struct view value;
         int64_t revision;
     } put;                   /* of an edit or a job, for the Range that follows */
     struct key_name own_key; /* of a job or a held lock */

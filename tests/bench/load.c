@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -19,6 +20,7 @@
 #include "net/limits.h"
 #include "net/socket.h"
 #include "report.h"
+#include "values.h"
 
 enum {
     FILL_MIN = 1024, /* bytes of a value */
@@ -31,7 +33,8 @@ enum {
 };
 
 struct request {
-    char begin[512]; /* the head, and the part of the body that is this request's own */
+    char head[512];
+    struct bytes lines; /* the body of a bulk write */
     struct iovec parts[2];
 };
 
@@ -49,7 +52,6 @@ static struct {
     uint64_t connections, seconds, timeout_s;
     uint64_t number, value_size; /* the last two arguments */
     const struct kind *kind;
-    struct bytes rest; /* the common end of all requests: their value, or all lines */
     int epoll;
 } load = {.timeout_s = 10, .value_size = 256};
 
@@ -57,18 +59,18 @@ static struct {
 
 #define HOST " HTTP/1.1\r\nHost: localhost\r\n"
 
-/* The text, followed by so many bytes of load.rest. */
+/* The format is that of the head. The body is not copied. */
 [[gnu::format(printf, 3, 4)]]
-static void write_request(struct request *r, size_t rest, const char *format, ...)
+static void write_request(struct request *r, struct view body, const char *format, ...)
 {
     va_list args;
     int size;
 
     va_start(args, format);
-    size = vsnprintf(r->begin, sizeof r->begin, format, args);
+    size = vsnprintf(r->head, sizeof r->head, format, args);
     va_end(args);
-    r->parts[0] = (struct iovec){.iov_base = r->begin, .iov_len = (size_t)size};
-    r->parts[1] = (struct iovec){.iov_base = load.rest.data, .iov_len = rest};
+    r->parts[0] = (struct iovec){.iov_base = r->head, .iov_len = (size_t)size};
+    r->parts[1] = (struct iovec){.iov_base = (void *)(uintptr_t)body.data, .iov_len = body.size};
 }
 
 static unsigned long random_key(void)
@@ -76,26 +78,23 @@ static unsigned long random_key(void)
     return 1 + (unsigned long)random() % load.number;
 }
 
-static void prepare_put(const char *value)
-{
-    bytes_append_text(&load.rest, value);
-}
-
 static void put(struct request *r)
 {
-    write_request(r, load.rest.size, "PUT /db/bench-%lu" HOST "Content-Length: %zu\r\n\r\n", random_key(),
-                  load.rest.size);
+    const struct view value = values_next(load.value_size);
+
+    write_request(r, value, "PUT /db/bench-%lu" HOST "Content-Length: %zu\r\n\r\n", random_key(), value.size);
 }
 
 static void put_ttl(struct request *r)
 {
-    write_request(r, load.rest.size, "PUT /db/bench-%lu?ttl=1h" HOST "Content-Length: %zu\r\n\r\n", random_key(),
-                  load.rest.size);
+    const struct view value = values_next(load.value_size);
+
+    write_request(r, value, "PUT /db/bench-%lu?ttl=1h" HOST "Content-Length: %zu\r\n\r\n", random_key(), value.size);
 }
 
 static void get(struct request *r)
 {
-    write_request(r, 0, "GET /db/bench-%lu" HOST "\r\n", random_key());
+    write_request(r, (struct view){}, "GET /db/bench-%lu" HOST "\r\n", random_key());
 }
 
 static void mixed(struct request *r)
@@ -106,40 +105,38 @@ static void mixed(struct request *r)
         get(r);
 }
 
-/* Random bytes: a file system might compress others. */
-static void prepare_fill(const char *)
-{
-    for (int i = 0; i < FILL_MAX; i++)
-        bytes_append_char(&load.rest, (char)('!' + random() % ('~' - '!')));
-}
-
 static void fill(struct request *r)
 {
     static unsigned long count;
     size_t size = FILL_MIN + (size_t)random() % (FILL_MAX - FILL_MIN + 1);
 
-    write_request(r, size, "PUT /db/fill-%lu-%lu" HOST "Content-Length: %zu\r\n\r\n", load.number, ++count, size);
-}
-
-static void prepare_bulk(const char *value)
-{
-    for (unsigned long i = 1; i <= load.number && !load.rest.overflow; i++)
-        bytes_printf(&load.rest, "{\"key\":\"bulk-%lu\",\"value\":\"%s\"}\n", i, value);
+    write_request(r, values_next(size), "PUT /db/fill-%lu-%lu" HOST "Content-Length: %zu\r\n\r\n", load.number, ++count,
+                  size);
 }
 
 static void bulk(struct request *r)
 {
-    write_request(r, load.rest.size,
-                  "POST /db/" HOST "Content-Type: application/x-ndjson\r\nContent-Length: %zu\r\n\r\n", load.rest.size);
+    bytes_reset(&r->lines);
+    for (unsigned long i = 1; i <= load.number; i++) {
+        const struct view value = values_next(load.value_size);
+
+        bytes_printf(&r->lines, "{\"key\":\"bulk-%lu\",\"value\":\"", i);
+        bytes_append(&r->lines, value.data, value.size);
+        bytes_append_text(&r->lines, "\"}\n");
+        if (r->lines.overflow)
+            DIE("load: a request of more than %d bytes", BODY_MAX);
+    }
+    write_request(r, bytes_view(&r->lines),
+                  "POST /db/" HOST "Content-Type: application/x-ndjson\r\nContent-Length: %zu\r\n\r\n", r->lines.size);
 }
 
 static const struct kind {
     const char *name;
-    void (*prepare)(const char *value); /* load.rest */
+    enum value_kind values;
     void (*write)(struct request *r);
 } kinds[] = {
-    {"put", prepare_put, put},    {"get", prepare_put, get},    {"mixed", prepare_put, mixed},
-    {"fill", prepare_fill, fill}, {"bulk", prepare_bulk, bulk}, {"ttl", prepare_put, put_ttl},
+    {"put", VALUES_RANDOM, put},   {"get", VALUES_RANDOM, get}, {"mixed", VALUES_RANDOM, mixed},
+    {"fill", VALUES_RANDOM, fill}, {"bulk", VALUES_TEXT, bulk}, {"ttl", VALUES_RANDOM, put_ttl},
 };
 
 /* ---- connections ---- */
@@ -273,7 +270,7 @@ static const char usage[] =
     "      ttl              as put, with a time to live\n"
     "      fill             PUT of new keys with values of 1 to 4 KB; another NUMBER, other keys\n"
     "      bulk             POST /db/ of NUMBER lines\n"
-    "SIZE: of the values, in bytes (256)\n"
+    "SIZE: of the values, in bytes (256). They are random bytes, or random text for bulk.\n"
     "A request has failed if it is not answered 2xx, or not within the timeout (10).\n" REPORT_USAGE;
 
 static bool parse_kind(const char *name)
@@ -300,19 +297,6 @@ static bool parse(int argc, char **argv)
            (argc == 6 || text_u64(argv[6], BODY_MAX, &load.value_size) == 0);
 }
 
-static void prepare(void)
-{
-    char *value = xmalloc(load.value_size + 1);
-
-    memset(value, 'v', load.value_size);
-    value[load.value_size] = '\0';
-    bytes_init(&load.rest, BODY_MAX);
-    load.kind->prepare(value);
-    if (load.rest.overflow)
-        DIE("load: a request of more than %d bytes", BODY_MAX);
-    free(value);
-}
-
 int main(int argc, char **argv)
 {
     struct connection *all;
@@ -322,10 +306,11 @@ int main(int argc, char **argv)
         fputs(usage, stderr);
         return 64;
     }
-    prepare();
+    values_init(load.kind->values, MAX(load.value_size, FILL_MAX));
     load.epoll = epoll_create1(EPOLL_CLOEXEC);
     all = xcalloc(load.connections, sizeof *all);
     for (struct connection *c = all; c < all + load.connections; c++) {
+        bytes_init(&c->request.lines, BODY_MAX);
         bytes_init(&c->response, HTTP_HEAD_MAX_BYTES + HTTP_RESPONSE_BODY_MAX + PIECE);
         if (connect_to_server(c, CONNECT_MS) != 0)
             DIE("load: no connection to %s:%u", load.server.host, load.server.port);
@@ -337,9 +322,9 @@ int main(int argc, char **argv)
     report_print(load.connections, clock_now_us() - start_us);
     for (struct connection *c = all; c < all + load.connections; c++) {
         socket_close(c->fd);
+        bytes_clear(&c->request.lines);
         bytes_clear(&c->response);
     }
-    bytes_clear(&load.rest);
     free(all);
     return 0;
 }

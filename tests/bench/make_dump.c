@@ -1,10 +1,10 @@
-/* make_dump KEYS VALUE-SIZE >FILE: a snapshot of so many keys (key/000000000 ...), from which raftd
- * restore makes a large store quickly. */
+/* make_dump KEYS VALUE-SIZE >FILE: a snapshot of so many keys (key/000000000 ...) with random
+ * values, from which raftd restore makes a large store quickly. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
+#include "values.h"
 #include "wire/dump.h"
 
 #define PIECE (1u << 20)
@@ -22,7 +22,6 @@ int main(int argc, char **argv)
     struct dump_encoder e;
     struct record r = {.revision = 1};
     struct bytes out;
-    uint8_t *value = NULL;
     unsigned long keys = argc == 3 ? strtoul(argv[1], NULL, 10) : 0;
     size_t size = argc == 3 ? strtoul(argv[2], NULL, 10) : 0;
     char key[32];
@@ -31,8 +30,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: make_dump KEYS VALUE-SIZE >FILE\n");
         return 64;
     }
-    value = xcalloc(size + 1, 1);
-    memset(value, 'v', size);
+    values_init(VALUES_RANDOM, size);
     bytes_init(&out, 2 * PIECE + size);
     header->cluster = 1;
     header->metadata.format = FORMAT_OLDEST;
@@ -45,7 +43,7 @@ int main(int argc, char **argv)
     for (unsigned long i = 0; i < keys; i++) {
         snprintf(key, sizeof key, "key/%09lu", i);
         r.key = view_of_text(key);
-        r.value = view_of(value, size);
+        r.value = values_next(size);
         dump_encode_record(&e, &r);
         if (out.size >= PIECE)
             flush(&out);
@@ -53,7 +51,6 @@ int main(int argc, char **argv)
     dump_encode_end(&e);
     flush(&out);
     bytes_clear(&out);
-    free(value);
     free(header);
     return fflush(stdout) == 0 ? 0 : 1;
 }

@@ -75,7 +75,7 @@ def leaker():
 def filler():
     connection, refused = http.client.HTTPConnection("127.0.0.1", port), 0
     while time.monotonic() < end:
-        refused += call(connection, "PUT", f"/db/filler/{time.time_ns()}", b"v" * 4096) == 507
+        refused += call(connection, "PUT", f"/db/filler/{time.time_ns()}", os.urandom(4096)) == 507
         time.sleep(0.005)
     print(refused)
 

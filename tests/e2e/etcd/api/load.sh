@@ -23,6 +23,8 @@ equals "the first read fails while its key is missing" 1 "$(generate first || ec
 matches "a read of a key that is missing is an error" '^[1-9]' "$(errors_of get)"
 equals "the keys are written" 0 "$(errors_of fill)"
 equals "and read" 0 "$(errors_of get)"
+equals "each has its own value" 3000 "$(curl -sf -m "$patience" --noproxy '*' "http://127.0.0.1:$(port 1)/v3/kv/range" \
+    -d '{"key": "AA==", "range_end": "AA=="}' | grep -o '"value":"[^"]*"' | sort -u | wc -l)"
 matches "a page with another count is an error" '^[1-9]' "$(errors_of list keys=3001)"
 
 errors_of update watches=64 >"$dir/errors" &
@@ -37,6 +39,7 @@ matches "skewed updates at a fixed rate hold, and do not exceed that rate" '^([1
     "$(generate update rate=50 skew=1 warm_up=0)"
 
 equals "each edit sees its Put, counts once, and has one event" '500 0' "$(counts_of edit count=500 watches=64)"
+equals "also with JSON values" '500 0' "$(counts_of edit count=500 json=1)"
 equals "an edit may see a later Put of its key" '500 0' "$(counts_of edit count=500 keys=640 skew=1 calls=64)"
 equals "an edit that finds other keys under its prefix is an error" '0 20' "$(counts_of edit count=20 keys=64)"
 equals "each job is the first in its queue, and is deleted" '100 0' "$(counts_of job count=100)"
@@ -118,4 +121,7 @@ tables=$(printf '%s %s %s load 2 1 5 3 4 0 - - - - - - - - - - log 9 3\n' put ra
 matches "a line with one round shows the rates and latencies of that round" \
     'quiet +2\.00 +2\.00 +1\.00 +5\.00 +5\.00 ' "$tables"
 matches "a line with one round shows the writes to each file in that round" 'quiet +etcd +log +9\.00 +3\.00' "$tables"
+tables=$(printf '%s\n' 'put - - values JSON' 'put raftd 1 load 9 1 2 3 4 0 - - - - - - - - - - log 9 3' |
+    LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk")
+equals "each of the four tables shows the kind of values" 4 "$(grep -c '^ *put  *JSON ' <<<"$tables")"
 finish
