@@ -171,6 +171,7 @@ LIBS=$raftd_saved_libs
 # (CVE-2023-44487), which otherwise needs 1.57.
 RAFTD_LIBRARY([LMDB], [lmdb], [0.9.24], [liblmdb-dev])
 RAFTD_LIBRARY([XXHASH], [libxxhash], [0.8.1], [libxxhash-dev])
+RAFTD_LIBRARY([LZ4], [liblz4], [1.9.4], [liblz4-dev])
 RAFTD_LIBRARY([CRYPTO], [libssl], [3.0.0], [libssl-dev], [libcrypto])
 RAFTD_LIBRARY([CRYPT], [libxcrypt], [4.4], [libcrypt-dev])
 RAFTD_LIBRARY([NGHTTP2], [libnghttp2], [1.52], [libnghttp2-dev])

@@ -50,6 +50,7 @@ yaml.h:     src/base/yaml_syntax.c src/cmd/as_etcd/config_file.c src/ctl/import/
 pcre2.h:    src/ctl/key_sets/sensitive.c
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
+lz4.h:      src/wire/compression.c
 openssl/evp.h: src/cmd/offline/convert.c src/etcd/admin/maintenance.c src/net/secret.c src/net/self_signed.c src/etcd_files/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_ca.c src/wire/content.c src/base/chain.c
 openssl/crypto.h: src/net/secret.c src/auth/users_file.c src/auth/login_cache.c src/auth/passwords.c src/auth/timed_token.c
 openssl/ssl.h: src/net/certificate_rules.c src/net/tls.c src/net/tls_private.h src/net/peer_tls.c src/ctl/client/http.c

@@ -10,7 +10,7 @@ build=${RAFTD_BUILD:-$top/build}
 
 # DEPENDENCIES in src/README and tests/README explains the purpose of these Debian packages.
 # The compiler and Node.js come from PATH, because Debian's default versions are too old.
-packages_to_build="binutils libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev libpcre2-dev check"
+packages_to_build="binutils libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev liblz4-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev libpcre2-dev check"
 packages_to_run="curl"
 packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema openapi-specification libfuse3-dev zsh git"
 packages_to_test+=" xz-utils"

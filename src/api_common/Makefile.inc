@@ -19,6 +19,7 @@ libapi_common_a_SOURCES = \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_private.h \
 	src/api_common/feed_store.c \
+	src/api_common/feed_values.c \
 	src/api_common/forwarding.h \
 	src/api_common/inquiry_barrier.c \
 	src/api_common/inquiry_barrier.h \

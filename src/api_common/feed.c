@@ -291,6 +291,7 @@ static enum feed_result give_change(struct feed *f, struct watch *w, size_t next
             w->large_entry = change->record.revision;
         changes_find_value(change, e);
     }
+    feed_expand(f, w, change);
     f->given.offset = w->offset;
     f->given.entry = e;
     w->offset = next_offset;

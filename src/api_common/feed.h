@@ -95,6 +95,12 @@ struct feed_limits {
     raft_index entries_behind;
 };
 
+/* The plain values of one change. A buffer is empty unless its value has been expanded. */
+struct expansion {
+    struct history_position position;
+    struct bytes value, previous;
+};
+
 struct feed {
     struct feed_source source;
     struct feed_limits limits;
@@ -117,6 +123,9 @@ struct feed {
          * reference to the entry. */
         struct entry *entry;
     } given; /* the change that feed_next last returned as FEED_CHANGE */
+
+    struct expansion expansions[FEED_EXPANSIONS]; /* a cache, indexed by position */
+    size_t expanded_bytes;
 
     TAILQ_HEAD(hold_queue, hold) holds; /* the least recently used hold comes first */
     uint64_t held_bytes;
@@ -146,8 +155,8 @@ uint64_t watch_lag(const struct watch *w);
 struct watch *feed_take_due(struct feed *f); /* returns NULL if no watch is due */
 
 enum feed_result {
-    /* *out is the next change, with its whole value. It is valid until the next call of any
-     * function in this header. */
+    /* *out is the next change, with its whole, plain value. The previous value is there if the
+     * watch wants it. The change is valid until the next call of any function in this header. */
     FEED_CHANGE,
     FEED_REVISION, /* the watch has received all changes of the entry w->index */
     FEED_SKIPPED,  /* the watch has skipped changes to other keys */

@@ -33,6 +33,8 @@ void feed_drop_cache(struct feed *f)
     changes_unref(f->changes);
     f->changes = NULL;
     trim_entries(f, 0);
+    if (TAILQ_EMPTY(&f->holds)) /* otherwise a watch may be within a long value */
+        feed_drop_expansions(f);
 }
 
 static bool has_changes_after(const struct changes *list, raft_index index)

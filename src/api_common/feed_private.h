@@ -51,6 +51,12 @@ void feed_release(struct feed *f, struct watch *w); /* Releases the watch's hold
  * false if it had to stop because a watch is about to read the oldest hold. */
 bool feed_make_space(struct feed *f, uint64_t bytes);
 
+/* ---- feed_values.c ---- */
+
+/* Gives a complete change the plain values that the watch needs. */
+void feed_expand(struct feed *f, const struct watch *w, struct key_change *change);
+void feed_drop_expansions(struct feed *f);
+
 /* ---- feed_store.c ---- */
 
 /* Makes the watch wait for a catch-up batch. Returns false if the store does not have the watch's

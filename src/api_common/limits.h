@@ -77,6 +77,11 @@ constexpr unsigned WATCHES_TRIMMED_MIN = 4096;
 constexpr unsigned FEED_ENTRIES = 16;
 /* Maximum total size of the log entries that are cached for watches, in bytes. */
 constexpr size_t FEED_CACHED_MAX_BYTES = 32 << 20;
+/* Maximum number of changes whose expanded values are cached for watches. It exceeds the changes of
+ * a typical batch, which the watches of a prefix receive one after another. */
+constexpr unsigned FEED_EXPANSIONS = 256;
+/* Maximum total size of those values, in bytes, unless a single change has more. */
+constexpr size_t FEED_EXPANDED_BYTES = 16 << 20;
 
 static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the size after which the heap is trimmed");
 

@@ -95,6 +95,6 @@ raftd_SOURCES = \
 raftd_CFLAGS = $(AM_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
 api_layers = libetcd.a libapi.a libapi_common.a libauth.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libetcd_files.a libstore.a libnet.a libwire.a libraft.a libbase.a \
-	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
+	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
 	$(YAML_LIBS)
 EXTRA_DIST += src/cmd/README src/cmd/as_etcd/README

@@ -301,7 +301,7 @@ raftctl_SOURCES = \
 	src/ctl/users/user.h \
 	src/ctl/users/user_list.c
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
-raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
+raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
 	$(PCRE2_LIBS) $(YAML_LIBS)
 dist_bin_SCRIPTS = scripts/offsite/raftd-offsite
 dist_man1_MANS = man/raftctl.1 man/raftd-offsite.1

@@ -201,6 +201,8 @@ constexpr unsigned WATCH_SLICE_REVISIONS_MAX = 64;
 /* Maximum number of changed keys that a watch processes in one time slice, within a large
  * revision. */
 constexpr unsigned WATCH_SLICE_CHANGES_MAX = 4096;
+/* Bytes of values that count as one more such key, because they may have to be expanded. */
+constexpr unsigned WATCH_SLICE_CHANGE_BYTES = 2048;
 /* Maximum output of a watch in one time slice, while memory is plentiful. */
 constexpr size_t WATCH_LONG_SLICE_BYTES = 1 << 20;
 /* Maximum output of a watch in one time slice, while memory is scarce. It is lower because the

@@ -86,6 +86,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_tables.h \
 	src/store/kv/kv_txn.c \
 	src/store/kv/kv_txn.h \
+	src/store/kv/kv_values.c \
+	src/store/kv/kv_values.h \
 	src/store/kv/kv_write_txn.c \
 	src/store/kv/limits.h \
 	src/store/kv/queue/adjacency.c \

@@ -19,7 +19,6 @@
 #include "store/kv/kv_store.h"
 #include "store/limits.h"
 #include "wire/auth/auth.h"
-#include "wire/content.h"
 #include "wire/reader.h"
 
 #define MARK_ENDING      ".extra"
@@ -183,14 +182,9 @@ bool backup_directory_has_data(const struct backup_directory *f, const struct ba
     return auth_metadata_is_used(&backup.metadata.auth);
 }
 
-/* Leases, renewals and members change the hash without a revision, and users have their own. */
-static bool is_same(const struct content *backup, const struct kv_position *store)
+static bool has_same_users(const struct auth_metadata *then, const struct auth_metadata *now)
 {
-    const struct auth_metadata *then = &backup->metadata.auth, *now = &store->metadata.auth;
-
-    if (then->is_on != now->is_on || !auth_totals_equal(then->totals, now->totals))
-        return false;
-    return backup->hash + content_metadata_hash(&store->metadata) == store->hash;
+    return then->is_on == now->is_on && auth_totals_equal(then->totals, now->totals);
 }
 
 bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
@@ -198,6 +192,7 @@ bool backup_directory_is_current(const struct backup_directory *f, const struct 
 {
     struct kv_position store;
     struct content backup;
+    uint64_t hash = 0;
 
     if (kv_store_position(kv, &store) != 0 || store.metadata.store_revision != name->revision)
         return false;
@@ -205,7 +200,10 @@ bool backup_directory_is_current(const struct backup_directory *f, const struct 
         return false;
     if (!store.metadata.auth.is_on && auth_mode_needs_credentials(auth) && backup.auth != auth)
         return false;
-    return is_same(&backup, &store);
+    if (!has_same_users(&backup.metadata.auth, &store.metadata.auth))
+        return false;
+    /* Leases, renewals and members change the hash without a revision. */
+    return kv_store_hash_as_backup(kv, f->cancel, &hash) == 0 && hash == backup.hash;
 }
 
 /* ---- writing ---- */

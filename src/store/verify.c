@@ -1,6 +1,7 @@
 #include "store/verify.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,6 +116,11 @@ static bool is_indexed(struct walk *w, uint64_t lease, struct view key)
 
 /* ---- the key-value store ---- */
 
+static struct kv_values values_of(struct walk *w)
+{
+    return (struct kv_values){.env = w->env, .txn = w->r->txn, .reader = w->r, .state = &w->kv.state.values};
+}
+
 static void check_revision(struct walk *w, const struct record *r)
 {
     if (r->revision == 0 || r->revision > w->kv.state.applied.index)
@@ -124,6 +130,7 @@ static void check_revision(struct walk *w, const struct record *r)
 
 static void inspect_record(struct walk *w, struct view key, const MDB_val *data)
 {
+    const struct kv_values values = values_of(w);
     struct record r;
     uint64_t hash = 0;
 
@@ -135,7 +142,7 @@ static void inspect_record(struct walk *w, struct view key, const MDB_val *data)
         verify_error(w->v, "record %" PRIu64 ": its key is not greater than the one before it", w->count);
     bytes_reset(&w->last);
     bytes_append(&w->last, key.data, key.size);
-    if (kv_record_split(key, data, &r) != 0)
+    if (kv_record_read(&values, key, data, &r) != 0)
         verify_error(w->v, "record %" PRIu64 ": its hash does not match its key, index and value", w->count);
     if (kv_record_head(key, data, &r, &hash) != 0)
         return;
@@ -229,15 +236,16 @@ static uint64_t walk_store(struct walk *w)
     return keys;
 }
 
-static enum err inspect_row(void *walk, const struct history_row *row, const struct record *)
+static enum err inspect_row(void *walk, const struct history_row *row, const struct record *old)
 {
     struct walk *w = walk;
+    const struct kv_values values = values_of(w);
     const struct metadata *m = &w->kv.state.metadata;
 
     w->last_revision = row->position.revision;
     report_progress(w, "verifying the history", w->last_revision - m->compact_revision,
                     m->store_revision - m->compact_revision);
-    return 0;
+    return kv_values_check_retired(&values, old, row->position.revision);
 }
 
 static void walk_history(struct walk *w)
@@ -250,6 +258,17 @@ static void walk_history(struct walk *w)
     if (err != 0)
         verify_error(w->v, "its history is corrupt, or lacks changes; it can be read up to revision %" PRIu64,
                      w->last_revision);
+}
+
+static void walk_values(struct walk *w)
+{
+    const struct kv_values values = values_of(w);
+    uint64_t after = 0;
+
+    kv_cursors_open(&w->cursors, w->env, w->r->txn, w->kv.state.restoring.live);
+    if (kv_values_check(&values, kv_record_owns_value, &w->cursors.records.table, &after, UINT_MAX) != ERR_NOT_FOUND)
+        verify_error(w->v, "its table of large values does not match the keys and the history");
+    kv_cursors_close(&w->cursors);
 }
 
 static enum err inspect_auth(void *census, const struct record *r)
@@ -284,6 +303,7 @@ static void inspect_store(struct walk *w, struct verify_store *out)
         verify_error(w->v, "its configuration is from entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                      p.applied.index);
     walk_history(w);
+    walk_values(w);
     w->queue = (struct queue){.env = w->env, .txn = w->r->txn, .reader = w->r, .extent = &w->kv.state.queue};
     struct queue_versions *versions = queue_versions_new();
     if (queue_build_index(&w->queue, versions) != 0)

@@ -25,6 +25,10 @@ libwire_a_SOURCES = \
 	src/wire/changes.h \
 	src/wire/command.c \
 	src/wire/command.h \
+	src/wire/command_compression.c \
+	src/wire/command_compression.h \
+	src/wire/compression.c \
+	src/wire/compression.h \
 	src/wire/content.c \
 	src/wire/content.h \
 	src/wire/cost.c \

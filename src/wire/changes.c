@@ -22,6 +22,7 @@ enum {
     STARTED,
     KEY_SIZE,
     VALUE_SIZE,
+    PLAIN_SIZE,
     VALUE_AT,
     NUMBER,
     ORIGIN_DISTANCE, /* from a shared origin to the start of this change; 0: it has its own */
@@ -32,6 +33,7 @@ enum {
     PREVIOUS_VERSION,
     PREVIOUS_LEASE,
     PREVIOUS_TTL,
+    PREVIOUS_PLAIN_SIZE,
     PREVIOUS_SIZE,
     NUMBERS
 };
@@ -198,6 +200,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [STARTED] = r->started_ms,
                            [KEY_SIZE] = r->key.size,
                            [VALUE_SIZE] = r->value.size,
+                           [PLAIN_SIZE] = r->plain_size,
                            [VALUE_AT] = in_entry ? at : 0,
                            [NUMBER] = change->number,
                            [ORIGIN_DISTANCE] = distance_to_origin(c, &change->origin),
@@ -206,6 +209,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [PREVIOUS_VERSION] = previous->version,
                            [PREVIOUS_LEASE] = previous->lease,
                            [PREVIOUS_TTL] = previous->ttl_ms,
+                           [PREVIOUS_PLAIN_SIZE] = previous->plain_size,
                            [PREVIOUS_SIZE] = record_exists(previous) ? previous->value.size : 0};
     const unsigned count = count_of_numbers(n[KIND_AND_FLAGS]);
     uint8_t *p = NULL;
@@ -285,7 +289,8 @@ static struct record previous_of(const uint64_t n[NUMBERS], const struct record 
                            .created = changed->revision - n[PREVIOUS_AGE] - n[PREVIOUS_CREATED_AGE],
                            .version = n[PREVIOUS_VERSION],
                            .lease = n[PREVIOUS_LEASE],
-                           .ttl_ms = n[PREVIOUS_TTL]};
+                           .ttl_ms = n[PREVIOUS_TTL],
+                           .plain_size = (uint32_t)n[PREVIOUS_PLAIN_SIZE]};
 }
 
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out)
@@ -317,6 +322,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
                                   .lease = n[LEASE],
                                   .ttl_ms = n[TTL],
                                   .started_ms = n[STARTED],
+                                  .plain_size = (uint32_t)n[PLAIN_SIZE],
                                   .is_lease = (n[KIND_AND_FLAGS] & IS_LEASE) != 0};
     out->previous = previous_of(n, &out->record);
     *offset = (size_t)(out->record.value.data - c->list.data);

@@ -5,7 +5,9 @@
  * The list stores the key of each change, the previous value, and about 20 further bytes.
  * Consecutive changes with the same origin share one copy of it. The list does not copy the new
  * value, but refers to it in the log entry. One thread fills a list. After that, only two fields
- * change: the atomic reference count, and the index in `search`, which only one thread may use. */
+ * change: the atomic reference count, and the index in `search`, which only one thread may use.
+ *
+ * Values are in their stored form, and may be compressed (compression.h). */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/compression.h"
 #include "wire/history_filter.h"
 #include "wire/members.h"
 #include "wire/old/old_forms.h"
@@ -85,28 +86,26 @@ static bool has_steps(enum command_op op)
 
 /* Returns the format that a format upgrade names, or that a command needs if FORMAT_HISTORY does
  * not suffice. Otherwise it returns 0. */
-static unsigned special_format(enum command_op op, struct view payload)
+static unsigned special_format(struct view payload)
 {
     struct command c;
 
-    switch (op) {
+    if (command_decode(payload, &c) != 0)
+        return 0;
+    if (c.plain_size != 0)
+        return FORMAT_COMPRESSED;
+    switch (c.op) {
     case COMMAND_FORMAT:
-        if (command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
-            return (unsigned)c.format;
-        break;
+        return c.format > FORMAT_ATTRIBUTES ? (unsigned)c.format : 0;
     case COMMAND_BUMP:
     case COMMAND_AUTH:
         return FORMAT_USERS;
     case COMMAND_TXN:
     case COMMAND_EXPIRE:
-        if (command_decode(payload, &c) == 0 && txn_needs_format_users(c.value))
-            return FORMAT_USERS;
-        break;
+        return txn_needs_format_users(c.value) ? FORMAT_USERS : 0;
     case COMMAND_UNDO:
-        if (command_decode(payload, &c) == 0 && c.undo.planned != 0)
-            return FORMAT_USERS;
-        break;
-    /* FORMAT_HISTORY supports these in every form. A new command never belongs here. */
+        return c.undo.planned != 0 ? FORMAT_USERS : 0;
+    /* FORMAT_HISTORY supports these in every other form. A new command never belongs here. */
     case COMMAND_SET:
     case COMMAND_SET_TTL:
     case COMMAND_SET_MANY:
@@ -135,7 +134,7 @@ unsigned command_format(const struct entry *e)
         return FORMAT_OLDEST;
 
     const enum command_op op = command_op_of(e);
-    const unsigned special = special_format(op, payload);
+    const unsigned special = special_format(payload);
 
     if (special != 0)
         return special;
@@ -265,7 +264,7 @@ static void walk_command(struct codec *c, struct command *command)
     if (amount != NULL)
         codec_u64(c, amount);
     codec_view(c, &command->key, command->has_envelope ? COMMAND_KEY_MAX : OLD_KEY_MAX);
-    codec_view(c, &command->value, VALUE_MAX);
+    compression_walk_value(c, &command->value, &command->plain_size, VALUE_MAX);
     if (op == COMMAND_UNDO)
         walk_undo(c, &command->undo);
     if (has_hash_key(command))
@@ -297,6 +296,8 @@ static uint32_t encoded_size(struct command *c)
 
     if (amount_of(c) != NULL)
         size += AMOUNT_SIZE;
+    if (c->plain_size != 0)
+        size += COMPRESSION_SIZE_BYTES;
     if (c->has_envelope)
         size += ENVELOPE_SIZE + origin_size(&c->envelope.origin);
     if (c->op == COMMAND_UNDO)
@@ -459,7 +460,7 @@ static void walk_record(struct codec *c, struct record *r, unsigned form)
     uint32_t value_size = (uint32_t)r->value.size;
 
     codec_u16(c, &key_size);
-    codec_u32(c, &value_size);
+    compression_walk_sizes(c, &value_size, &r->plain_size);
     if ((key_size & WHOLE) != 0)
         walk_whole_name(c, r, key_size & ~(LEASED | WHOLE));
     else
@@ -472,6 +473,7 @@ static void walk_record(struct codec *c, struct record *r, unsigned form)
         codec_require(c, r->ttl_ms <= RECORD_TTL_MAX_MS);
     }
     codec_require(c, record_name_is_valid(record_name_of(r)));
+    codec_require(c, !r->is_lease || !record_is_compressed(r));
 }
 
 static void append_record(struct bytes *out, const struct record *r, unsigned form)
@@ -510,20 +512,35 @@ enum err command_part_take(struct view *rest, struct record *out)
     return 0;
 }
 
-static bool has_valid_steps(const struct command *c)
+/* Checks one value of a command. *unseen is the part of its plain_size that earlier values have
+ * left, which bounds the work. */
+static bool check_value(const struct record *r, uint32_t *unseen)
 {
+    if (r->plain_size > *unseen)
+        return false;
+    *unseen -= r->plain_size;
+    return compression_is_valid(r);
+}
+
+static bool has_valid_steps(const struct command *c, uint32_t *unseen)
+{
+    struct view rest = c->value;
     struct txn_step step;
 
-    if (!txn_is_valid(c->value))
-        return false;
-    for (struct view rest = c->value; !c->has_envelope && txn_take(&rest, &step);) {
-        if (!old_entry_can_have_step(&step))
+    for (unsigned count = 0; rest.size > 0; count++) {
+        if (count == TXN_STEPS_MAX || !txn_take(&rest, &step))
+            return false;
+        if (!c->has_envelope && !old_entry_can_have_step(&step))
+            return false;
+
+        const struct record put = txn_record_of(&step);
+        if (!check_value(&put, unseen))
             return false;
     }
     return true;
 }
 
-static bool has_valid_records(const struct command *c)
+static bool has_valid_records(const struct command *c, uint32_t *unseen)
 {
     struct record r;
 
@@ -532,15 +549,24 @@ static bool has_valid_records(const struct command *c)
             return false;
         if (!c->has_envelope && !old_entry_can_have_record(&r))
             return false;
+        if (!check_value(&r, unseen))
+            return false;
     }
     return true;
 }
 
 static enum err verify_contents(const struct command *c)
 {
-    if (has_steps(c->op) && !has_valid_steps(c))
+    const struct record set = command_record_of(c);
+    uint32_t unseen = c->plain_size;
+
+    if (command_sets_one_key(c) && !check_value(&set, &unseen))
         return ERR_MALFORMED;
-    if (has_records(c->op) && !has_valid_records(c))
+    if (has_steps(c->op) && !has_valid_steps(c, &unseen))
+        return ERR_MALFORMED;
+    if (has_records(c->op) && !has_valid_records(c, &unseen))
+        return ERR_MALFORMED;
+    if (unseen != 0)
         return ERR_MALFORMED;
     if (c->op == COMMAND_AUTH)
         return auth_change_decode(c->value, &(struct auth_change){.kind = AUTH_ENABLE});

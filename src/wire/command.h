@@ -19,7 +19,7 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-#define COMMAND_FORMAT_NEWEST FORMAT_QUEUED /* the newest store format */
+#define COMMAND_FORMAT_NEWEST FORMAT_COMPRESSED /* the newest store format */
 
 enum command_op {
     COMMAND_SET = 1,
@@ -122,9 +122,12 @@ enum command_condition {
 struct command {
     enum command_op op;
     enum command_condition condition;
-    raft_index expected;      /* the revision for IF_REVISION and IF_NOT_REVISION */
-    struct view key;          /* SET, SET_TTL, DELETE, RENEW: 1 .. COMMAND_KEY_MAX bytes */
-    struct view value;        /* SET, SET_TTL, and as described in enum command_op */
+    raft_index expected; /* the revision for IF_REVISION and IF_NOT_REVISION */
+    struct view key;     /* SET, SET_TTL, DELETE, RENEW: 1 .. COMMAND_KEY_MAX bytes */
+    struct view value;   /* SET, SET_TTL, and as described in enum command_op */
+    /* The plain size of `value` if that is compressed, or the sum of the plain sizes of the
+     * compressed values in it (compression.h). Unless it is 0, it needs FORMAT_COMPRESSED. */
+    uint32_t plain_size;
     uint64_t ttl_ms;          /* SET_TTL */
     uint64_t format;          /* COMMAND_FORMAT: the new format of the store */
     struct hash_key hash_key; /* COMMAND_FORMAT, if `format` is FORMAT_USERS or later */
@@ -201,13 +204,24 @@ struct command_result {
     bool output_too_long; /* true if the steps have run, but their output was dropped */
 };
 
+static inline bool command_sets_one_key(const struct command *c)
+{
+    return c->op == COMMAND_SET || c->op == COMMAND_SET_TTL;
+}
+
+/* Returns the record that such a command sets. */
+static inline struct record command_record_of(const struct command *c)
+{
+    return (struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms, .plain_size = c->plain_size};
+}
+
 /* Returns the command as a finished entry (entry_finish) of type RAFT_COMMAND. It makes one
  * allocation, and copies the key and value once. */
 struct entry *command_entry(const struct command *c);
 /* Decodes a command. *out points into `in`. Returns 0 or ERR_MALFORMED. */
 enum err command_decode(struct view in, struct command *out);
-/* Checks that the payload and all records in it can be decoded, so that the store can apply it.
- * Returns 0 or ERR_MALFORMED. */
+/* Checks that the payload and all records in it can be decoded and expanded, so that the store can
+ * apply it. Returns 0 or ERR_MALFORMED. */
 enum err command_verify(struct view payload);
 /* Checks an entry that was received from the leader, like command_verify. It also estimates the
  * disk space that the entry's records need, and stores the estimate in e->cost. */
@@ -216,7 +230,7 @@ enum err command_accept(struct entry *e);
 /* Bytes that precede each record's key in the value of a RESTORE_PART or SET_MANY. */
 #define COMMAND_PART_OVERHEAD 6u
 /* Maximum size of an encoded record, excluding its key and value. */
-#define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 17u + 16u)
+#define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 4u + 17u + 16u)
 /* command_part_append appends a record's key, value, lease and TTL to the value of a RESTORE_PART
  * or SET_MANY. command_part_take decodes the first record and advances *rest, or returns
  * ERR_MALFORMED. */

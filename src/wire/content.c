@@ -22,7 +22,7 @@ uint64_t content_record_hash(const struct record *r)
     /* A record without attributes has the hash that it has in store format 3. */
     if (extension_size > 0)
         seed = checksum(extension, extension_size, r->revision);
-    return checksum(r->value.data, r->value.size, checksum(key.data, key.size, seed));
+    return checksum(r->value.data, r->value.size, checksum(key.data, key.size, seed) + r->plain_size);
 }
 
 static uint64_t hash_numbers(const uint64_t *numbers, size_t count, uint64_t seed)

@@ -12,7 +12,8 @@
 
 /* Returns the hash of a record. It is a chain of XXH3 hashes, in which each result is the seed of
  * the next. The first seed is the record's revision. The chain covers the record's encoded
- * attributes if it has any (the extension, see record.h), then its key, and then its value. */
+ * attributes if it has any (the extension, see record.h), then its key, and then its value
+ * as it is stored. The plain size of a compressed value is added to the last seed. */
 uint64_t content_record_hash(const struct record *r);
 /* Returns the XXH3 of the configuration, seeded with its index, or 0 if there is none (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);

@@ -8,11 +8,13 @@
 #include "wire/old/old_lease.h"
 #include "wire/txn.h"
 
-#define PAGE_HEAD    24u /* of LMDB 1.0; 0.9 has 16 */
-#define ROW_HEAD     10u
-#define NUMBER_BYTES 8u  /* of a page or a lease */
-#define VALUE_HEAD   16u /* revision and hash */
-#define LINK_BYTES   16u /* the value of a segment of a long key (store/kv/key_table.c) */
+#define PAGE_HEAD       24u /* of LMDB 1.0; 0.9 has 16 */
+#define ROW_HEAD        10u
+#define NUMBER_BYTES    8u  /* of a page or a lease */
+#define VALUE_HEAD      16u /* revision and hash */
+#define PREFIX_BYTES    8u  /* before the head of a compressed or large value */
+#define REFERENCE_BYTES 20u /* in the place of a large value (store/kv/kv_record.c) */
+#define LINK_BYTES      16u /* the value of a segment of a long key (store/kv/key_table.c) */
 /* A leaf has a row in a branch page, which may be half empty and has branch pages above it. */
 #define BRANCH_FACTOR 3u
 /* More than any disk has, but sums of it do not overflow. */
@@ -56,9 +58,14 @@ static uint64_t bytes_of_key(struct row row, uint64_t page_size, enum filling fi
     return bytes + bytes_of_row(row, page_size, filling);
 }
 
+static struct row plain_row(const struct record *r)
+{
+    return (struct row){r->key.size, (record_is_compressed(r) ? PREFIX_BYTES : 0) + VALUE_HEAD + r->value.size};
+}
+
 static struct row extended_row(const struct record *r)
 {
-    return (struct row){r->key.size, VALUE_HEAD + r->value.size + RECORD_EXTENSION_SIZE};
+    return (struct row){r->key.size, plain_row(r).value + RECORD_EXTENSION_SIZE};
 }
 
 uint64_t cost_in_leaf(const struct record *r, uint64_t page_size)
@@ -80,13 +87,18 @@ uint64_t cost_when_loaded(const struct record *r, uint64_t page_size)
 
 static void count_record(struct cost *cost, const struct record *r, uint64_t page_size)
 {
-    const struct row plain = {r->key.size, VALUE_HEAD + r->value.size};
+    const struct row plain = plain_row(r);
     const struct row extended = extended_row(r);
     const struct row in_index = {r->key.size, NUMBER_BYTES};
 
     /* A record that replaces another is extended, too, but does not add to the store. */
     cost->stored += bytes_of_key(record_expires(r) ? extended : plain, page_size, PAGES_FULL);
     cost->written += bytes_of_key(extended, page_size, PAGES_HALF_EMPTY);
+    if (r->value.size > LARGE_VALUE_BYTES) { /* it gets a second row, which repeats the key */
+        const struct row reference = {r->key.size, PREFIX_BYTES + VALUE_HEAD + RECORD_EXTENSION_SIZE + REFERENCE_BYTES};
+
+        cost->written += bytes_of_key(reference, page_size, PAGES_HALF_EMPTY) + page_size;
+    }
     if (!record_expires(r))
         return;
     cost->stored += bytes_of_key(in_index, page_size, PAGES_FULL);
@@ -98,7 +110,7 @@ static void count_steps(struct cost *cost, struct view steps, uint64_t page_size
     struct txn_step step;
 
     while (txn_take(&steps, &step)) {
-        const struct record put = {.key = step.key, .value = step.value, .lease = step.lease, .ttl_ms = step.ttl_ms};
+        const struct record put = txn_record_of(&step);
 
         if (step.kind == TXN_PUT)
             count_record(cost, &put, page_size);
@@ -115,13 +127,15 @@ static void count_part(struct cost *cost, struct view records, uint64_t page_siz
 
 void cost_count_records(struct cost *cost, const struct command *c, uint64_t page_size)
 {
+    const struct record set = command_record_of(c);
+
     cost->stored = 0;
     cost->written = 0;
     switch (c->op) {
     case COMMAND_SET:
     case COMMAND_SET_TTL:
     case COMMAND_AUTH:
-        count_record(cost, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms}, page_size);
+        count_record(cost, &set, page_size);
         break;
     case COMMAND_TXN:
         count_steps(cost, c->value, page_size);

@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "wire/auth/auth.h"
 #include "wire/command.h"
+#include "wire/compression.h"
 #include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/limits.h"
@@ -108,7 +109,7 @@ static void walk_old_record(struct codec *c, struct view key, struct record *old
     if (encoded == 0)
         return;
     codec_bytes(c, &extension, record_extension_size(encoded));
-    codec_view(c, &old->value, ENTRY_PAYLOAD_MAX);
+    compression_walk_value(c, &old->value, &old->plain_size, ENTRY_PAYLOAD_MAX);
     if (c->err != 0)
         return;
     old->key = key;
@@ -149,6 +150,7 @@ struct head {
         uint64_t count;    /* in the trailer: of records */
     };
     bool of_lease;
+    uint32_t plain_size;
 };
 
 static void walk_head(struct codec *c, struct head *h)
@@ -158,11 +160,12 @@ static void walk_head(struct codec *c, struct head *h)
     codec_u16(c, &size_and_flag);
     h->key_size = size_and_flag & (uint16_t)~OF_LEASE;
     h->of_lease = (size_and_flag & OF_LEASE) != 0;
-    codec_u32(c, &h->value_size);
+    compression_walk_sizes(c, &h->value_size, &h->plain_size);
     codec_u64(c, h->key_size != 0 ? &h->revision : &h->count);
 
     codec_require(c, h->key_size <= RECORD_KEY_MAX && h->value_size <= ENTRY_PAYLOAD_MAX);
     codec_require(c, h->key_size != 0 || (h->value_size == 0 && !h->of_lease));
+    codec_require(c, h->plain_size == 0 || (h->value_size != 0 && !h->of_lease));
 }
 
 /* ---- encoding ---- */
@@ -191,6 +194,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     walk_header(&c, &copy, &(struct view){members.data, members.size});
     CHECK(!out->overflow);
     codec_put_u32(out->data + before + PREFIX_SIZE - 4, (uint32_t)(out->size - before - PREFIX_SIZE));
+    e.may_be_compressed = h->metadata.format >= FORMAT_COMPRESSED;
     e.has_old_leases = !metadata_has_history(&h->metadata);
     e.hash = content_config_hash(h->config_index, &h->members);
     sum_from(&e, before);
@@ -239,11 +243,12 @@ void dump_encode_record(struct dump_encoder *e, const struct record *r)
     uint8_t extension[RECORD_EXTENSION_SIZE], buffer[OLD_LEASE_KEY_SIZE];
     const struct view key = e->has_old_leases ? old_lease_encode(record_name_of(r), buffer) : r->key;
     struct head head = {(uint16_t)key.size, (uint32_t)r->value.size, .revision = record_encode(r, extension),
-                        .of_lease = r->is_lease && !e->has_old_leases};
+                        .of_lease = r->is_lease && !e->has_old_leases, .plain_size = r->plain_size};
     struct codec c = codec_encoder(e->out);
     size_t before = e->out->size;
 
     CHECK(r->key.size > 0);
+    CHECK(e->may_be_compressed || !record_is_compressed(r));
     walk_head(&c, &head);
     bytes_append(e->out, extension, record_extension_size(head.revision));
     bytes_append(e->out, key.data, key.size);
@@ -396,9 +401,19 @@ static bool is_possible(const struct reader *r, const struct head *head, const s
     return !head->of_lease && old_dump_can_have(r->header.metadata.format, record);
 }
 
+static bool check_value(struct reader *r, const struct record *record)
+{
+    if (record_is_compressed(record) && r->header.metadata.format < FORMAT_COMPRESSED)
+        return corrupt(r, "the size of a value is over its limit");
+    if (!compression_is_valid(record))
+        return corrupt(r, "a compressed value is invalid");
+    return true;
+}
+
 static bool take_record(struct reader *r, const struct head *head, struct record *out)
 {
-    size_t key_at = HEAD_SIZE + record_extension_size(head->revision), value_at = key_at + head->key_size;
+    const size_t extension_at = HEAD_SIZE + (head->plain_size != 0 ? COMPRESSION_SIZE_BYTES : 0);
+    const size_t key_at = extension_at + record_extension_size(head->revision), value_at = key_at + head->key_size;
     const uint8_t *bytes = NULL;
 
     if (!need(r, value_at + head->value_size))
@@ -408,14 +423,18 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     if (r->has_old_leases)
         old_lease_decode_key(out);
     out->value = view_of(bytes + value_at, head->value_size);
+    out->value_id = 0;
+    out->plain_size = head->plain_size;
     out->staged = r->staged;
-    record_decode(head->revision, bytes + HEAD_SIZE, out);
+    record_decode(head->revision, bytes + extension_at, out);
     if (out->revision == 0 || out->revision > r->header.position.index)
         return corrupt(r, "the index of a record is 0 or above the dump's index");
     if (!is_possible(r, head, out))
         return corrupt(r, "the key or the attributes of a record are invalid");
     if (!reader_ascends(r, record_name_of(out)))
         return corrupt(r, "a key is not greater than the one before it");
+    if (!check_value(r, out))
+        return false;
     if (!out->staged)
         r->hash += content_record_hash(out);
     r->count++;
@@ -479,7 +498,7 @@ bool dump_read_row(struct reader *r, struct history_row *row, struct record *old
     walk_row(&c, row, old);
     if (codec_finish(&c) != 0)
         return corrupt(r, "a row of the history cannot be decoded");
-    return count_row(r, row, old);
+    return check_value(r, old) && count_row(r, row, old);
 }
 
 static bool pass_over_rows(struct reader *r)
@@ -552,7 +571,8 @@ bool dump_read_record(struct reader *r, struct record *out)
 {
     if (!pass_over_rows(r) || !pass_over_auth(r))
         return false;
-    while (!r->ended && need(r, HEAD_SIZE)) {
+    /* At least the rest of the trailer follows each head. */
+    while (!r->ended && need(r, HEAD_SIZE + COMPRESSION_SIZE_BYTES)) {
         struct codec c = codec_decoder(r->rest);
         struct head head = {};
 

@@ -27,6 +27,9 @@
  *     seal     Optional, and only in a backup: zero bytes up to a multiple of 512, and the SHA-256
  *              of all preceding bytes, which etcd's clients expect in a snapshot.
  *
+ * From format 8 on, the value of a key or an old record may be compressed. Bit 31 of its size is
+ * then set, and the plain size (u32) follows that size (compression.h).
+ *
  * Integers are little-endian. Equal stores produce equal bytes on every member, so a new leader can
  * continue a transfer that its predecessor began. This code does no I/O. */
 #ifndef WIRE_DUMP_H
@@ -39,7 +42,7 @@
 #include "wire/record.h"
 
 #define DUMP_MAGIC         "RFDDUMP1"
-#define DUMP_FORMAT        7                      /* the dump format for store format 8 */
+#define DUMP_FORMAT        8                      /* the dump format for store format 9 */
 #define DUMP_FORMAT_OLDEST 2                      /* the dump format for store format 3 */
 #define DUMP_BYTES_MIN     (16 + 40 + 4 + 1 + 30) /* the size of the shortest dump */
 #define DUMP_BYTES_MAX     (UINT64_C(1) << 62)
@@ -82,9 +85,10 @@ struct dump_encoder {
     struct bytes *out;
     struct checksum_stream *sum;
     uint64_t count;
-    uint64_t hash;       /* the hash of the content encoded so far */
-    bool has_old_leases; /* true if leases are written with special keys (old/old_lease.h) */
-    bool in_staged;      /* true if the records that follow belong to an unfinished restore */
+    uint64_t hash;          /* the hash of the content encoded so far */
+    bool has_old_leases;    /* true if leases are written with special keys (old/old_lease.h) */
+    bool may_be_compressed; /* true if the format has compressed values */
+    bool in_staged;         /* true if the records that follow belong to an unfinished restore */
 };
 struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
 /* Encodes a history row. `old` is all zeros if the row has no old record. */

@@ -36,7 +36,7 @@
 
 /* A release supports its own protocol version and that of the preceding release. */
 #define PROTOCOL_VERSION_MIN 7
-#define PROTOCOL_VERSION_MAX 7 /* each version adds one store format */
+#define PROTOCOL_VERSION_MAX 8 /* each version adds one store format */
 
 enum frame_type {
     FRAME_HELLO = 1,

@@ -121,6 +121,17 @@ constexpr uint64_t RESTORED_POSITION_LIMIT = ENTRY_POSITION_LIMIT / 2;
  * (cost.h). The leader later corrects the estimate with its store's real page size. */
 constexpr size_t COST_PAGE_BYTES = 4096;
 
+/* Size of the smallest value that is compressed, in bytes. Smaller ones shrink too little. */
+constexpr size_t COMPRESSION_VALUE_MIN = 1000;
+/* A value stays plain unless it shrinks by 1/COMPRESSION_SAVED_PART of its size. A smaller gain is
+ * not worth an expansion for each reader. */
+constexpr unsigned COMPRESSION_SAVED_PART = 8;
+/* The most that LZ4 can shrink a value, as a factor. */
+constexpr unsigned COMPRESSION_RATIO_MAX = 255;
+/* Stored size, in bytes, above which a value is large: it is not worth writing twice. It
+ * bypasses the update queue, and is kept apart from its key (store/kv/kv_values.h). */
+constexpr size_t LARGE_VALUE_BYTES = 32 << 10;
+
 /* ---- memory ---- */
 
 /* Maximum bytes of forwarded requests and responses that may wait at one end of a connection

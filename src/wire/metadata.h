@@ -16,7 +16,7 @@
 
 /* The store formats, named after the features that they introduced. An empty store starts in the
  * oldest format, because the log that it replays may begin with commands of that format. Clients
- * are served only in FORMAT_PACKED and later formats. wire/old implements the differences of the
+ * are served only in FORMAT_QUEUED and later formats. wire/old implements the differences of the
  * earlier formats. */
 #define FORMAT_OLDEST     3u
 #define FORMAT_ATTRIBUTES 4u /* adds key versions, TTLs, leases and transactions */
@@ -24,6 +24,7 @@
 #define FORMAT_USERS      6u /* adds revision bumps, the hash key and users */
 #define FORMAT_PACKED     7u /* adds the packed log, the update queue, and old/old_fields.h */
 #define FORMAT_QUEUED     8u /* adds creations and deletions to that queue */
+#define FORMAT_COMPRESSED 9u /* adds compressed values, and the table of large values */
 
 /* Returns the log index after which a restored cluster continues. `last` is the last index in the
  * data that was restored from the old cluster. The result is far above `last`, because the old

@@ -11,6 +11,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "wire/compression.h"
 #include "wire/jsonl/json_line.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/limits.h"
@@ -126,16 +127,26 @@ bool reader_begin_backup(struct reader *r)
     return dump_read_header(r);
 }
 
-bool reader_next(struct reader *r, struct record *out)
+bool reader_next_stored(struct reader *r, struct record *out)
 {
     bool found = false;
 
     if (r->ended)
         return false;
     found = r->in_lines ? jsonl_read_record(r, out) : dump_read_record(r, out);
-    if (found && !out->is_lease && !out->staged)
+    if (!found)
+        return false;
+    if (!out->is_lease && !out->staged)
         r->keys++;
-    return found;
+    return true;
+}
+
+bool reader_next(struct reader *r, struct record *out)
+{
+    if (!reader_next_stored(r, out))
+        return false;
+    compression_expand(out, &r->value);
+    return true;
 }
 
 bool reader_has(struct reader *r, size_t size)

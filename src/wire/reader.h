@@ -60,7 +60,7 @@ struct reader {
     struct history_position next_row;
     bool staged;            /* true if the records that follow belong to an unfinished restore */
     uint64_t before_staged; /* the number of records before those of the unfinished restore */
-    /* Buffers for a line's decoded strings, and for a base64 value. */
+    /* Buffers for a line's decoded strings, and for a base64 or compressed value. */
     struct bytes texts, value;
 };
 
@@ -86,6 +86,8 @@ bool reader_begin_backup(struct reader *r);
  * of the input, so do not trust any record until the reader has reached the end without an
  * error. */
 bool reader_next(struct reader *r, struct record *out);
+/* Works like reader_next, but leaves the compressed values of a snapshot as they are. */
+bool reader_next_stored(struct reader *r, struct record *out);
 
 /* Receives input until `rest` has at least `size` bytes, which may move `rest` in memory. Returns
  * false if fewer bytes are available. */

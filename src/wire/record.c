@@ -108,12 +108,22 @@ struct record *record_copy(const struct record *r)
     return copy;
 }
 
-void record_append(struct bytes *list, const struct record *r)
+uint8_t *record_append_head(struct bytes *list, const struct record *r)
 {
-    (void)bytes_reserve(list, sizeof *r + r->key.size + r->value.size); /* one allocation */
+    if (bytes_reserve(list, sizeof *r + r->key.size + r->value.size) == NULL)
+        return NULL;
     bytes_append(list, r, sizeof *r);
     bytes_append(list, r->key.data, r->key.size);
-    bytes_append(list, r->value.data, r->value.size);
+    list->size += r->value.size;
+    return list->data + list->size - r->value.size;
+}
+
+void record_append(struct bytes *list, const struct record *r)
+{
+    uint8_t *value = record_append_head(list, r);
+
+    if (value != NULL && r->value.size > 0)
+        memcpy(value, r->value.data, r->value.size);
 }
 
 bool record_take(struct view *rest, struct record *out)

@@ -27,6 +27,11 @@ struct record {
      * and with each renewal that goes through the log. A change list or a single-key read may show
      * a lower value until the entry of that write or renewal is published. */
     uint64_t started_ms;
+    /* The value's number in this member's table of large values (store/kv/kv_values.h), or 0. */
+    uint64_t value_id;
+    /* If this is not 0, `value` is compressed (compression.h), and expands to so many bytes. The
+     * service layer returns only plain values. */
+    uint32_t plain_size;
     bool is_lease; /* the record is a lease, not a client's key */
     bool staged;   /* in a dump: the record belongs to an unfinished restore */
 };
@@ -34,6 +39,23 @@ struct record {
 static inline bool record_exists(const struct record *r)
 {
     return r->revision != 0;
+}
+
+static inline bool record_is_compressed(const struct record *r)
+{
+    return r->plain_size != 0;
+}
+
+/* Returns the size of the value that clients see. */
+static inline size_t record_plain_size(const struct record *r)
+{
+    return record_is_compressed(r) ? r->plain_size : r->value.size;
+}
+
+static inline void record_omit_value(struct record *r)
+{
+    r->value = view_of("", 0);
+    r->plain_size = 0;
 }
 
 /* Returns whether the record has a TTL or a lease. */
@@ -104,6 +126,8 @@ struct record *record_copy(const struct record *r);
  * key and value. record_take returns views into *rest and advances it, or returns false if the list
  * is empty. */
 void record_append(struct bytes *list, const struct record *r);
+/* Appends all but the bytes of the value, and returns the space for those, or NULL on overflow. */
+uint8_t *record_append_head(struct bytes *list, const struct record *r);
 bool record_take(struct view *rest, struct record *out);
 
 #endif

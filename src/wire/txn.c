@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "wire/compression.h"
 #include "wire/entry.h"
 #include "wire/old/old_lease.h"
 
@@ -126,13 +127,14 @@ static void walk_step(struct codec *c, struct txn_step *s)
     codec_u64(c, slots.number);
     codec_u64(c, slots.amount);
     walk_keys(c, s, kind_and_form & FORM_BITS);
-    codec_view(c, &s->value, ENTRY_PAYLOAD_MAX);
+    compression_walk_value(c, &s->value, &s->plain_size, ENTRY_PAYLOAD_MAX);
 
     codec_require(c, s->kind <= TXN_READ);
     codec_require(c, s->target <= TXN_LASTING_REVISION);
     codec_require(c, s->relation <= TXN_NOT_EQUAL);
     codec_require(c, s->ttl_ms <= RECORD_TTL_MAX_MS);
     codec_require(c, s->limit <= TXN_NO_LIMIT);
+    codec_require(c, s->plain_size == 0 || (s->kind == TXN_PUT && !s->is_lease));
     if (s->kind == TXN_PUT && s->lease != 0) {
         codec_require(c, s->ttl_ms == 0);
         codec_require(c, !s->is_lease); /* a lease cannot have a lease */
@@ -240,7 +242,7 @@ static int compare_target(const struct txn_step *step, const struct record *r)
     case TXN_VALUE:
         break;
     }
-    return view_compare(r->value, step->value);
+    return compression_compare(r, step->value);
 }
 
 bool txn_holds(const struct txn_step *step, const struct record *r)

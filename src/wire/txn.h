@@ -71,6 +71,7 @@ struct txn_step {
     /* PUT */
     uint64_t lease;                /* the id of the key's lease, which must exist; 0: none */
     uint64_t ttl_ms;               /* the key's own TTL, if it has no lease; 0: none */
+    uint32_t plain_size;           /* as in struct record */
     bool keeps_value, keeps_lease; /* keep the key's current value or lease; the key must exist */
 
     /* READ */
@@ -79,6 +80,17 @@ struct txn_step {
     uint64_t limit;   /* the maximum number of records to output; the rest are only counted */
     bool with_values; /* false: the records in the output have empty values */
 };
+
+/* Returns the record that a PUT sets, unless it keeps the key's value or lease. */
+static inline struct record txn_record_of(const struct txn_step *put)
+{
+    return (struct record){.key = put->key,
+                           .value = put->value,
+                           .lease = put->lease,
+                           .ttl_ms = put->ttl_ms,
+                           .plain_size = put->plain_size,
+                           .is_lease = put->is_lease};
+}
 
 void txn_append(struct bytes *out, const struct txn_step *step);
 /* Decodes the first step, with views into *rest, and advances *rest. Returns false if no valid step

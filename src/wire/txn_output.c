@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "wire/compression.h"
 
 /* An output is a list of records (record_append), since nearly all items are records. Any other
  * item is a record without a key whose value is this struct. */
@@ -12,8 +13,19 @@ struct mark {
 
 void txn_output_add_record(struct bytes *output, const struct record *r)
 {
+    struct record plain = *r;
+
     CHECK(r->key.size > 0);
-    record_append(output, r);
+    if (!record_is_compressed(r)) {
+        record_append(output, r);
+        return;
+    }
+    plain.value.size = r->plain_size;
+    plain.plain_size = 0;
+    uint8_t *value = record_append_head(output, &plain);
+
+    if (value != NULL)
+        compression_expand_to(r, value, r->plain_size);
 }
 
 void txn_output_add(struct bytes *output, const struct txn_item *item)

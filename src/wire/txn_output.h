@@ -24,8 +24,8 @@ struct txn_item {
     uint64_t branch;         /* BRANCH: the `branch` of the SKIP */
 };
 
-/* These functions append an item. They copy the key and value, and set output->overflow if the item
- * does not fit. A record must have a key. */
+/* These functions append an item. They copy the key and the plain value, and set output->overflow
+ * if the item does not fit. A record must have a key. */
 void txn_output_add(struct bytes *output, const struct txn_item *item);
 void txn_output_add_record(struct bytes *output, const struct record *r);
 /* Decodes the first item, with views into *rest, and advances *rest. Returns false, and leaves *out

@@ -11,7 +11,7 @@ tests_api_libsupport_a_SOURCES = \
 	src/cmd/apis.c src/server/service/service_json.c
 # The support stands twice: its client is above the APIs, and its service below.
 api_test_libs = tests/api/libsupport.a $(api_layers) tests/api/libsupport.a libnet.a libwire.a libbase.a \
-	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(YAML_LIBS) \
+	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(YAML_LIBS) \
 	$(CHECK_LIBS)
 
 check_PROGRAMS += tests/api/test_activity

@@ -3,7 +3,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # variables for the tests, and of tests/e2e/lib.sh
 
-window_format=7 # a member serves on this format or a later one until all members support the newest
+newest_format=9
+window_format=8 # a member serves on this format or a later one until all members support the newest
 
 # stored_releases: prints their versions.
 stored_releases() {

@@ -22,10 +22,10 @@ tests_bench_etcd_load_SOURCES = tests/bench/etcd_load.c tests/bench/grpc_client.
 	tests/bench/etcd_holders.c tests/bench/etcd_holders.h tests/bench/values.c tests/bench/values.h \
 	tests/bench/costs.c tests/bench/costs.h tests/bench/transport.c tests/bench/transport.h \
 	tests/bench/cloud_costs.c tests/bench/cloud_costs.h tests/bench/report.c tests/bench/report.h
-tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 EXTRA_PROGRAMS += tests/bench/make_dump
 tests_bench_make_dump_SOURCES = tests/bench/make_dump.c tests/bench/values.c tests/bench/values.h
-tests_bench_make_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests_bench_make_dump_LDADD = libwire.a libbase.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 EXTRA_PROGRAMS += tests/bench/bench_store
 tests_bench_bench_store_SOURCES = tests/bench/bench_store.c tests/bench/values.c tests/bench/values.h
-tests_bench_bench_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests_bench_bench_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)

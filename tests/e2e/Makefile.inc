@@ -23,7 +23,7 @@ e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEX
 
 # A client that means no good.
 EXTRA_PROGRAMS += tests/e2e/tools/attack
-tests_e2e_tools_attack_LDADD = libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests_e2e_tools_attack_LDADD = libnet.a libwire.a libbase.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 tests/e2e/front/hostile.log: tests/e2e/tools/attack$(EXEEXT)
 
 # Faults of disks, to be preloaded.
@@ -42,7 +42,7 @@ tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/c
 tests/e2e/archive/histories.log tests/e2e/archive/uploads.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/clocks.log tests/e2e/archive/proofs.log tests/e2e/archive/status.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/moments.log tests/e2e/archive/search.log tests/e2e/store/history-clock.log: tests/nemesis/clock.so$(EXEEXT)
-tests/e2e/server/upgrade_stopped.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/server/upgrade_previous.log tests/e2e/server/upgrade_stopped.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 
 # A key that LMDB cannot put, to be preloaded.
@@ -90,6 +90,6 @@ tests/e2e/server/long-entry.log tests/e2e/server/one-megabit.log tests/e2e/serve
 # Corruption of the store of a stopped member.
 EXTRA_PROGRAMS += tests/e2e/tools/corrupt_store
 tests_e2e_tools_corrupt_store_SOURCES = tests/e2e/tools/corrupt_store.c tests/store/corrupt.c tests/store/corrupt.h
-tests_e2e_tools_corrupt_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests_e2e_tools_corrupt_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 tests/e2e/store/integrity.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 tests/e2e/etcd/api/load.log: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT)

@@ -250,8 +250,15 @@ SEED=${SEED:-1}
 RANDOM=$SEED
 
 # noise BYTES [NAME]: prints bytes that look random. They depend only on the arguments and the seed.
+# A value that must take space needs such bytes, because members compress the others.
 noise() {
     head -c "$1" /dev/zero | openssl enc -aes-128-ctr -nosalt -pbkdf2 -iter 1 -pass "pass:$SEED $*"
+}
+
+# text_noise BYTES [NAME]: the same, with characters that JSON need not escape. LZ4 only shortens
+# repetitions, so it does not shrink them either.
+text_noise() {
+    noise "$@" | base64 -w 0 | tr +/ -_ | cut -z -b "-$1" | tr -d '\0'
 }
 
 # flip_bit FILE OFFSET: corrupts a byte, whatever its value; a second call restores it.
@@ -661,6 +668,49 @@ write_until() {
         pause 0.01
     done
     return 1
+}
+
+# ---- samples: a value for each form in which a store can have it ----
+
+sample_kinds=(small repetitive large random)
+
+# sample KIND [NAME]: prints a text. A store has a separate table for values above 32 KiB.
+sample() {
+    local piece size count
+    case $1 in
+    small) size=100 count=1 ;;
+    repetitive) size=1000 count=60 ;; # below 32 KiB only when it is compressed
+    large) size=40000 count=3 ;;      # above 32 KiB even when it is compressed
+    random) size=40000 count=1 ;;     # above 32 KiB, and incompressible
+    esac
+    piece=$(text_noise "$size" "$*")
+    while ((count-- > 0)); do printf %s "$piece"; done
+}
+
+# sample_file KIND NAME: prints the path of a file with that sample.
+sample_file() {
+    local file=$dir/sample.$1.$2
+    [ -e "$file" ] || sample "$@" >"$file"
+    echo "$file"
+}
+
+# put_samples N PREFIX NAME: sets the key PREFIX/KIND for each kind; fails if a write does.
+put_samples() {
+    local kind
+    for kind in "${sample_kinds[@]}"; do
+        http PUT "$1" "/db/$2/$kind" -L --data-binary "@$(sample_file "$kind" "$3")"
+        [[ $status == 20? ]] || return 1
+    done
+}
+
+# has_samples N PREFIX NAME [QUERY]: whether that member returns these values.
+has_samples() {
+    local kind urls=() files=()
+    for kind in "${sample_kinds[@]}"; do
+        urls+=("localhost:$((base + $1))/db/$2/$kind${4:+?$4}")
+        files+=("$(sample_file "$kind" "$3")")
+    done
+    curl -sf -m "$patience" "${urls[@]}" | cmp -s - <(cat "${files[@]}")
 }
 
 # ---- load: writers that remember what was acknowledged ----

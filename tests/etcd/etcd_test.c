@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "../filler.h"
 #include "api_common/context.h"
 #include "base/clock.h"
 #include "base/text.h"
@@ -253,7 +254,7 @@ static json_t *parse(struct view json)
 const char *letters(size_t count)
 {
     bytes_reset(&filler);
-    memset(bytes_reserve(&filler, count + 1), 'x', count);
+    fill_incompressible(bytes_reserve(&filler, count + 1), count, 1);
     filler.data[count] = '\0';
     return (const char *)filler.data;
 }

@@ -13,8 +13,9 @@ fuzz_runner = tests/fuzz/librunner.a
 check_LIBRARIES += tests/fuzz/librunner.a
 tests_fuzz_librunner_a_SOURCES = tests/fuzz/run_corpus.c
 endif
-fuzz_libs = $(fuzz_runner) libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
-EXTRA_DIST += tests/fuzz/choices.h tests/fuzz/fuzz.h tests/fuzz/others.h tests/fuzz/scratch.h tests/fuzz/corpus
+fuzz_libs = $(fuzz_runner) libnet.a libwire.a libbase.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+EXTRA_DIST += tests/fuzz/choices.h tests/fuzz/expansion.h tests/fuzz/fuzz.h tests/fuzz/others.h \
+	tests/fuzz/scratch.h tests/fuzz/corpus
 
 FUZZ_TARGETS += tests/fuzz/fuzz_auth
 tests_fuzz_fuzz_auth_LDADD = libstore.a $(fuzz_libs)

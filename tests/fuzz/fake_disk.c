@@ -325,6 +325,11 @@ bool kv_store_find_corrupt_page(struct kv_store *, uint64_t, uint64_t *page)
     return false;
 }
 
+enum err kv_store_scrub_values(struct kv_store *, uint64_t *, unsigned)
+{
+    return ERR_NOT_FOUND;
+}
+
 enum err kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
 {
     return ERR_NOT_FOUND;

@@ -1,7 +1,10 @@
-/* The decoder of commands and transactions, and the evaluation of their conditions. */
+/* The decoder of commands and transactions, the evaluation of their conditions, and the
+ * compression of their values. */
 #include "base/check.h"
+#include "expansion.h"
 #include "fuzz.h"
 #include "wire/command.h"
+#include "wire/command_compression.h"
 #include "wire/history_filter.h"
 #include "wire/old/old_lease.h"
 #include "wire/row_runs.h"
@@ -35,6 +38,7 @@ static void check_part(struct view rest)
         CHECK(encoded.size == 0);
         CHECK(record_name_compare(record_name_of(&back), record_name_of(&r)) == 0);
         CHECK(view_equal(back.value, r.value));
+        CHECK(back.plain_size == r.plain_size);
         CHECK(back.created == r.created && back.version == r.version);
         CHECK(back.lease == r.lease && back.ttl_ms == r.ttl_ms);
     }
@@ -97,13 +101,12 @@ static bool check_steps(const struct command *c)
 }
 
 /* The filter has a key if and only if one of the prefixes has. */
-static void check_undo(const struct undo *u, struct view payload)
+static void check_undo(const struct undo *u)
 {
     struct view rest = u->more_prefixes, prefix = u->prefix;
     struct history_filter filter;
     bool has_key = false;
 
-    CHECK(row_runs_are_valid(u->runs) == (command_verify(payload) == 0));
     history_filter_init(&filter, &(struct history_choice){.prefix = u->prefix, .more_prefixes = u->more_prefixes});
     do {
         CHECK(history_filter_has_key(&filter, prefix));
@@ -111,6 +114,69 @@ static void check_undo(const struct undo *u, struct view payload)
     } while (history_prefixes_take(&rest, &prefix));
     CHECK(history_filter_has_key(&filter, u->user) == has_key);
     history_filter_clear(&filter);
+}
+
+/* Takes the next record that the command sets. *rest starts as c->value, and `taken` counts the
+ * earlier calls. */
+static bool take_set(const struct command *c, struct view *rest, unsigned taken, struct record *out)
+{
+    struct txn_step step;
+
+    if (command_sets_one_key(c)) {
+        *out = command_record_of(c);
+        return taken == 0;
+    }
+    if (c->op == COMMAND_SET_MANY || c->op == COMMAND_RESTORE_PART)
+        return command_part_take(rest, out) == 0;
+    while ((c->op == COMMAND_TXN || c->op == COMMAND_EXPIRE) && txn_take(rest, &step)) {
+        *out = txn_record_of(&step);
+        if (step.kind == TXN_PUT)
+            return true;
+        CHECK(step.plain_size == 0);
+    }
+    return false;
+}
+
+/* Whether the compressed values expand, to the total size that the command states. */
+static bool has_valid_values(const struct command *c)
+{
+    struct view rest = c->value;
+    uint64_t total = 0;
+    struct record r;
+
+    for (unsigned i = 0; take_set(c, &rest, i, &r); i++) {
+        total += r.plain_size;
+        if (total > c->plain_size || !compression_is_valid(&r))
+            return false;
+    }
+    return total == c->plain_size;
+}
+
+/* An accepted command can be expanded. Compressed by a leader, it is accepted again, and sets the
+ * same values. */
+static void check_accepted(const struct command *c)
+{
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
+    struct command compressed = *c;
+    struct record r, back;
+
+    CHECK(has_valid_values(c));
+    if (c->has_envelope && c->op != COMMAND_EXPIRE)
+        command_compress(&compressed, &buffer);
+    struct entry *e = command_entry(&compressed);
+    struct view rest = c->value, compressed_rest = compressed.value;
+
+    CHECK(command_accept(e) == 0);
+    CHECK(compressed.plain_size == 0 || command_format(e) == FORMAT_COMPRESSED);
+    entry_unref(e);
+    for (unsigned i = 0; take_set(c, &rest, i, &r); i++) {
+        CHECK(take_set(&compressed, &compressed_rest, i, &back));
+        CHECK(record_name_compare(record_name_of(&back), record_name_of(&r)) == 0);
+        CHECK(back.created == r.created && back.version == r.version);
+        CHECK(back.lease == r.lease && back.ttl_ms == r.ttl_ms);
+        CHECK(compression_values_equal(&back, &r));
+        check_expansion(&back);
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -121,16 +187,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (command_decode(view_of(data, size), &c) != 0)
         return 0;
     CHECK(c.key.size <= COMMAND_KEY_MAX);
+    const bool is_accepted = command_verify(view_of(data, size)) == 0;
+
+    if (is_accepted)
+        check_accepted(&c);
+    if (command_sets_one_key(&c))
+        CHECK(is_accepted == has_valid_values(&c));
     if (command_is_restore(&c) || c.op == COMMAND_SET_MANY) {
         check_part(c.value);
     } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
-        CHECK(check_steps(&c) == (command_verify(view_of(data, size)) == 0));
+        CHECK(is_accepted == (check_steps(&c) && has_valid_values(&c)));
     } else if (c.op == COMMAND_FORMAT) {
         CHECK(c.format >= FORMAT_ATTRIBUTES && c.format <= COMMAND_FORMAT_NEWEST);
         CHECK(hash_key_is_set(c.hash_key) == (c.format >= FORMAT_USERS));
     } else if (c.op == COMMAND_UNDO) {
         CHECK(c.has_envelope);
-        check_undo(&c.undo, view_of(data, size));
+        CHECK(is_accepted == (row_runs_are_valid(c.undo.runs) && c.plain_size == 0));
+        check_undo(&c.undo);
     } else if (c.op > COMMAND_EXPIRE) {
         CHECK(c.has_envelope);
     } else {

@@ -4,6 +4,8 @@
 
 #include "../pieces.h"
 #include "base/check.h"
+#include "base/checksum.h"
+#include "expansion.h"
 #include "fuzz.h"
 #include "wire/dump.h"
 #include "wire/entry.h"
@@ -14,6 +16,7 @@ struct outcome {
     int err;
     unsigned records;
     bool end;
+    uint64_t values; /* a hash of the plain values */
 };
 
 /* Attributes are possible ones, and format 2 has none. */
@@ -28,16 +31,50 @@ static void check_record(const struct dump_header *h, const struct record *r)
     CHECK(h->metadata.store_revision <= h->position.index);
 }
 
-static struct outcome read_dump(struct view in, size_t piece)
+static void check_stored_value(const struct dump_header *h, const struct record *r)
 {
-    struct reader *d = reader_of_pieces(&(struct pieces){in, piece});
-    struct outcome o;
+    CHECK(!record_is_compressed(r) || h->metadata.format >= FORMAT_COMPRESSED);
+    check_expansion(r);
+}
+
+/* Reads the history and the stored values, as a member that installs a snapshot does. */
+static struct outcome read_stored(struct view in)
+{
+    struct reader *d = reader_of_pieces(&(struct pieces){in, in.size + 1});
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
+    struct history_row row;
+    uint64_t values = 0;
     struct record r;
 
     dump_read_header(d);
-    while (reader_next(d, &r))
+    while (dump_read_row(d, &row, &r))
+        check_stored_value(&d->header, &r);
+    while (reader_next_stored(d, &r)) {
         check_record(&d->header, &r);
-    o = (struct outcome){d->err, (unsigned)d->count, d->ended};
+        check_stored_value(&d->header, &r);
+        compression_expand(&r, &value);
+        values = checksum(r.value.data, r.value.size, values);
+    }
+    const struct outcome o = {d->err, (unsigned)d->count, d->ended, values};
+
+    reader_free(d);
+    return o;
+}
+
+static struct outcome read_plain(struct view in, size_t piece)
+{
+    struct reader *d = reader_of_pieces(&(struct pieces){in, piece});
+    uint64_t values = 0;
+    struct record r;
+
+    dump_read_header(d);
+    while (reader_next(d, &r)) {
+        check_record(&d->header, &r);
+        CHECK(!record_is_compressed(&r));
+        values = checksum(r.value.data, r.value.size, values);
+    }
+    const struct outcome o = {d->err, (unsigned)d->count, d->ended, values};
+
     reader_free(d);
     return o;
 }
@@ -67,9 +104,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (size == 0)
         return 0;
-    whole = read_dump(view_of(data + 1, size - 1), size);
-    pieces = read_dump(view_of(data + 1, size - 1), data[0] % 64u + 1);
-    /* The result does not depend on the pieces. */
+    whole = read_stored(view_of(data + 1, size - 1));
+    pieces = read_plain(view_of(data + 1, size - 1), data[0] % 64u + 1);
+    /* The result does not depend on the pieces, or on who expands the values. */
+    CHECK(pieces.values == whole.values);
     CHECK(pieces.records == whole.records);
     CHECK(pieces.err == whole.err && pieces.end == whole.end);
     try_frames(view_of(data + 1, size - 1));

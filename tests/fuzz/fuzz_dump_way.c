@@ -1,11 +1,14 @@
-/* Encodes a snapshot of either format and decodes it in pieces of any size: the records must be the
- * same. With a changed, missing or additional byte it must be refused. */
+/* Encodes a snapshot of format 2, 3 or 8 and decodes it in pieces of any size: the records must be
+ * the same. With a changed, missing or additional byte it must be refused, and so must a snapshot
+ * with correct checksums but an invalid compressed value. */
 #include <stdio.h>
 
 #include "../pieces.h"
 #include "base/check.h"
+#include "base/checksum.h"
 #include "choices.h"
 #include "fuzz.h"
+#include "wire/compression.h"
 #include "wire/dump.h"
 
 #define RECORDS_MAX 16
@@ -14,6 +17,7 @@ struct made {
     struct bytes bytes;
     unsigned count, staged; /* records */
     raft_index changed;     /* 0: format 2 */
+    bool has_invalid_value;
     struct {
         char key[8];
         struct record record;
@@ -21,6 +25,39 @@ struct made {
 };
 
 static const uint8_t value[4096];
+
+static const uint8_t *noise(void)
+{
+    static uint8_t bytes[sizeof value];
+    static bool is_filled;
+
+    for (size_t at = 0; !is_filled && at < sizeof bytes; at += sizeof(uint64_t))
+        codec_put_u64(bytes + at, checksum(value, 1, at));
+    is_filled = true;
+    return bytes;
+}
+
+/* Returns the stored form of *r, whose value it may first replace by incompressible bytes. */
+static struct record choose_stored_form(struct made *m, struct record *r, struct choices *in, struct bytes *buffer)
+{
+    enum { PLAIN, NOISE, TRUNCATED, SHORTER_THAN_STATED, LONGER_THAN_STATED, FORMS = 32 };
+    const unsigned form = choose(in, FORMS); /* the other numbers give a valid compressed value */
+
+    if (form == NOISE)
+        r->value.data = noise();
+    struct record stored = *r;
+
+    if (form != PLAIN)
+        compression_compress(&stored, buffer);
+    if (!record_is_compressed(&stored))
+        return stored;
+    CHECK(form != NOISE);
+    stored.value.size -= form == TRUNCATED;
+    stored.plain_size += form == SHORTER_THAN_STATED;
+    stored.plain_size -= form == LONGER_THAN_STATED;
+    m->has_invalid_value = m->has_invalid_value || form <= LONGER_THAN_STATED;
+    return stored;
+}
 
 static void choose_attributes(struct record *r, struct choices *in)
 {
@@ -38,6 +75,7 @@ static void add_record(struct dump_encoder *e, struct made *m, struct choices *i
     static const unsigned sizes[] = {0, 1, 100, sizeof value};
     unsigned i = m->count + m->staged;
     struct record *r = &m->records[i].record;
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
 
     snprintf(m->records[i].key, sizeof m->records[i].key, "k%u%c", 10 + i, 'a' + (int)choose(in, 20));
     r->key = view_of_text(m->records[i].key);
@@ -46,7 +84,9 @@ static void add_record(struct dump_encoder *e, struct made *m, struct choices *i
     r->version = 1;
     if (m->changed != 0)
         choose_attributes(r, in);
-    dump_encode_record(e, r);
+    const struct record stored = e->may_be_compressed ? choose_stored_form(m, r, in, &buffer) : *r;
+
+    dump_encode_record(e, &stored);
 }
 
 static void make(struct made *m, struct choices *in)
@@ -59,8 +99,15 @@ static void make(struct made *m, struct choices *in)
         h.members = (struct members){.count = 1, .list = {{.id = 1, .role = RAFT_VOTER, .name = "a", .peer = "h:1"}}};
         h.restoring = choose(in, 2) * 500;
     }
-    h.metadata.store_revision = m->changed = choose(in, 3) * 500;
+    const unsigned era = choose_byte(in);
+
+    h.metadata.store_revision = m->changed = era % 3 * 500;
     h.metadata.format = m->changed != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
+    if (m->changed != 0 && era >= 0x80) {
+        h.metadata.format = FORMAT_COMPRESSED;
+        h.metadata.compact_revision = h.metadata.first = m->changed;
+        h.metadata.auth.revision = AUTH_FIRST_REVISION;
+    }
     e = dump_encode_header(&h, &m->bytes);
     for (; m->count < records; m->count++)
         add_record(&e, m, in);
@@ -118,7 +165,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     make(&m, &in);
     piece = choose(&in, 2) == 0 ? m.bytes.size : 1u + choose_byte(&in) * 16u;
     all = bytes_view(&m.bytes);
-    CHECK(arrives(&m, all, piece, true));
+    CHECK(arrives(&m, all, piece, !m.has_invalid_value) == !m.has_invalid_value);
     at = choose_u64(&in) % m.bytes.size;
     CHECK(!arrives(&m, view_of(all.data, at), piece, false));
     m.bytes.data[at] ^= (uint8_t)(1u << choose(&in, 8));

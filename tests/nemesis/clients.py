@@ -2,6 +2,7 @@
 
 Each write has a unique value: its body begins with a unique number. Outcomes are those that raftd
 promises: 503, 429 and 507 mean not applied; 504 and a broken connection mean unknown."""
+import base64
 import collections
 import json
 import random
@@ -19,9 +20,18 @@ Operation = collections.namedtuple("Operation", "key kind outcome existed value 
 
 REGISTERS, LISTS = 8, 2
 EPOCH_S = 20  # new keys from time to time: a history that can be searched, a list that stays short
-LARGE = 32 * 1024
+LARGE = 33 * 1024  # a store has a separate table for values above 32 KiB
 NEVER_APPLIED = (503, 429, 507)
 IDS = 1000  # clients, for their values to differ
+
+
+def filler_of(number):
+    """The rest of a large value. It compresses to almost nothing, to half its size, or not at all."""
+    kind = number // IDS % 3
+    if kind == 0:
+        return str(number % 10) * LARGE
+    noise = base64.b64encode(random.Random(number).randbytes(LARGE * 3 // 4)).decode()
+    return noise * 2 if kind == 1 else noise
 
 
 class NotSent(Exception):
@@ -169,7 +179,7 @@ class Caller(threading.Thread):
 
     def body_of(self, number, rest=""):
         if not rest and self.rng.random() < 0.02:
-            rest = str(number % 10) * LARGE
+            rest = filler_of(number)
         return f"{number} {rest}".encode()
 
 
@@ -207,7 +217,7 @@ class Client(Caller):
     def split_value(self, key, body):
         """The number at the start of a value; the rest must be what was written with it."""
         number, _, rest = body.decode(errors="replace").partition(" ")
-        if not number.isdigit() or (rest and key[0] != "l" and rest != number[-1] * LARGE):
+        if not number.isdigit() or (rest and key[0] != "l" and rest != filler_of(int(number))):
             self.wrong(f"{key} has a value that nobody wrote: {body[:60]}... ({len(body)} bytes)")
             return 0, ""
         return int(number), rest

@@ -5,7 +5,7 @@ tests_net_libsupport_a_SOURCES = \
 	tests/net/certificates.c tests/net/certificates.h \
 	tests/net/loopback.h \
 	tests/net/two_ends.h
-net_test_libs = tests/net/libsupport.a libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+net_test_libs = tests/net/libsupport.a libnet.a libwire.a libbase.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 
 check_PROGRAMS += tests/net/test_accept_queue
 tests_net_test_accept_queue_LDADD = $(net_test_libs)

@@ -6,7 +6,7 @@ tests_server_libsupport_a_SOURCES = \
 	tests/server/server_test.c tests/server/server_test.h tests/server/tail_bytes.h
 server_test_libs = tests/server/libsupport.a tests/store/libsupport.a \
 	libserver.a libetcd_files.a libstore.a libnet.a libwire.a libraft.a libbase.a \
-	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
+	$(LMDB_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
 
 check_PROGRAMS += tests/server/test_archives
 tests_server_test_archives_LDADD = $(server_test_libs)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "../filler.h"
 #include "../store/store_test.h"
 #include "base/clock.h"
 #include "server/service/service_history.h"
@@ -25,7 +26,8 @@
     nth(n, (const struct request_kind[]){__VA_ARGS__}, countof((const struct request_kind[]){__VA_ARGS__}))
 
 static struct shape shape;
-static uint8_t zeros[OPTIONS_VALUE_SIZE_MAX];
+static uint8_t filler[OPTIONS_VALUE_SIZE_MAX];
+static const uint8_t zeros[400];
 static struct bytes steps = {.limit = COMMAND_PART_MAX};
 static uint64_t prepared_revision;
 
@@ -69,7 +71,7 @@ struct shape draw_shape(uint64_t bytes)
     const unsigned above = edge + random_below(160);
 
     shape.key_size = ONE_OF(16, 16, 16, 160, 160, 480, 481, COMMAND_KEY_MAX);
-    shape.value_size = MIN(MAX(above, 100) - 100, sizeof zeros);
+    shape.value_size = MIN(MAX(above, 100) - 100, sizeof filler);
     shape.count = MIN(MAX(bytes / (TXN_STEP_BYTES + shape.key_size + shape.value_size), 1), KEYS_MAX);
     shape.stride = ONE_OF(1, 2, MAX(PAGE / (32 + shape.key_size + shape.value_size), 1));
     shape.is_shuffled = random_below(2) == 0;
@@ -97,7 +99,9 @@ static unsigned in_order(unsigned i)
 
 static struct view value(void)
 {
-    return view_of(zeros, shape.value_size);
+    if (filler[0] == 0)
+        fill_incompressible(filler, sizeof filler, 1);
+    return view_of(filler, shape.value_size);
 }
 
 /* ---- sending ---- */
@@ -230,7 +234,7 @@ static enum service_code send_for_absent_key(struct txn_step step)
     const uint64_t bytes = (uint64_t)shape.count * (shape.key_size + shape.value_size);
 
     if (step.kind != TXN_SKIP)
-        step.key = view_of(zeros, 400);
+        step.key = view_of(zeros, sizeof zeros);
     for (unsigned i = 0; i < TXN_STEPS_MAX && steps.size < bytes; i++)
         txn_append(&steps, &step);
     return send_steps();

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "../filler.h"
 #include "../suite.h"
 #include "base/check.h"
 #include "base/clock.h"
@@ -261,11 +262,12 @@ END_TEST
 
 START_TEST(a_full_store_renews_all_but_large_values)
 {
-    static const uint8_t large[100000];
+    static uint8_t large[100000];
     struct service_write fill = {.op = SERVICE_SET, .value = {large, 3000}};
     struct node *n = NULL;
     char key[16];
 
+    fill_incompressible(large, sizeof large, 1);
     begin_test();
     new_server(0)->options.max_db_size = 2u << 20;
     bootstrap(&servers[0]);

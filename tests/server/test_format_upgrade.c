@@ -50,10 +50,10 @@ static void lead_format(unsigned store_format, struct command last)
     m.s.format_upgrade.poll_at = 0;
 }
 
-/* Of format 7, with other members that take these formats. */
+/* Of format 8, with other members that take these formats. */
 static void lead(uint16_t second, uint16_t third)
 {
-    lead_format(7, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
+    lead_format(8, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
     tell(2, second);
     tell(3, third);
 }
@@ -79,18 +79,18 @@ static bool says_too_old(void)
 
 START_TEST(the_format_upgrade_waits_until_all_take_the_format)
 {
-    lead(9, 7); /* a later release, and the predecessor */
+    lead(10, 8); /* a later release, and the predecessor */
     pass(2 * WAIT_MS, 3);
-    ck_assert_uint_eq(format(), 7);
+    ck_assert_uint_eq(format(), 8);
     ck_assert(!format_upgrade_waits_for(&m.s, m.now, 2));
     ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
 
-    tell(3, 8);
+    tell(3, 9);
     pass(2 * WAIT_MS, 3);
-    ck_assert_uint_eq(format(), 8);
+    ck_assert_uint_eq(format(), 9);
     ck_assert_uint_eq(format_upgrade_due(&m.s), RAFT_NEVER);
     member_reopen(&m);
-    ck_assert_uint_eq(m.s.store.metadata.format, 8);
+    ck_assert_uint_eq(m.s.store.metadata.format, 9);
     ck_assert_uint_eq(m.s.store.metadata.hash_key.high, 2); /* not the key in the new entry */
     member_destroy(&m);
 }
@@ -98,40 +98,59 @@ END_TEST
 
 START_TEST(the_last_member_has_a_whole_wait_to_go_back)
 {
-    lead(7, 8);
+    lead(8, 9);
     pass(WAIT_MS * 3 / 4, 3);
-    tell(2, 8);
+    tell(2, 9);
     pass(WAIT_MS * 3 / 4, 3);
-    ck_assert_uint_eq(format(), 7);
-    pass(WAIT_MS / 2, 3);
     ck_assert_uint_eq(format(), 8);
+    pass(WAIT_MS / 2, 3);
+    ck_assert_uint_eq(format(), 9);
     member_destroy(&m);
 }
 END_TEST
 
 START_TEST(a_silent_member_delays_the_format_upgrade)
 {
-    lead(8, 8);
+    lead(9, 9);
     pass(2 * WAIT_MS, 2);
-    ck_assert_uint_eq(format(), 7);
+    ck_assert_uint_eq(format(), 8);
     ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
     pass(WAIT_MS / 4, 3);
-    ck_assert_uint_eq(format(), 8);
+    ck_assert_uint_eq(format(), 9);
     member_destroy(&m);
 }
 END_TEST
 
-/* With an empty store, or one before format 8, release 0.9.0 also offers version 6. */
-START_TEST(the_predecessor_is_welcome_before_and_after_the_format_upgrade)
+/* With an empty store, or one before format 9, release 0.9.0 also offers version 6. */
+START_TEST(the_predecessor_is_welcome_until_the_format_upgrade)
 {
-    lead(8, 8);
+    lead(9, 9);
     ck_assert_int_eq(refusal_of(6, 7), 0);
     ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
     pass(2 * WAIT_MS, 3);
     member_reopen(&m);
-    ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
-    ck_assert_int_eq(refusal_of(6, 7), 0);
+    ck_assert_int_eq(refusal_of(6, 7), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(7, 8), 0);
     ck_assert(!says_too_old());
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(values_are_compressed_only_after_the_format_upgrade)
+{
+    static const uint8_t zeros[10000];
+    const struct command set = {.op = COMMAND_SET, .key = view_of_text("k"), .value = view_of(zeros, sizeof zeros)};
+
+    lead(9, 9);
+    struct entry *before = envelopes_entry(&m.s.envelopes, &set);
+    pass(2 * WAIT_MS, 3);
+    member_reopen(&m);
+    struct entry *after = envelopes_entry(&m.s.envelopes, &set);
+
+    ck_assert_uint_gt(before->size, sizeof zeros);
+    ck_assert_uint_lt(after->size, 200);
+    entry_unref(before);
+    entry_unref(after);
     member_destroy(&m);
 }
 END_TEST
@@ -165,12 +184,13 @@ END_TEST
 
 START_TEST(no_earlier_release_is_welcome_before_its_format_upgrade)
 {
-    lead_format(6, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
-    ck_assert_int_eq(refusal_of(6, 7), 0);
+    lead_format(7, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
+    ck_assert_int_eq(refusal_of(7, 8), 0);
     ck_assert_int_eq(refusal_of(7, 7), 0);
     ck_assert(!says_too_old());
-    ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(6, 7), REFUSAL_VERSION);
     ck_assert(says_too_old());
+    ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
     ck_assert_int_eq(refusal_of(5, 5), REFUSAL_VERSION);
     ck_assert_int_eq(refusal_of(1, 2), REFUSAL_VERSION);
     pass(5 * STEP_MS, 2);
@@ -212,7 +232,7 @@ END_TEST
 
 TEST_MAIN("format upgrade", the_format_upgrade_waits_until_all_take_the_format,
           the_last_member_has_a_whole_wait_to_go_back, a_silent_member_delays_the_format_upgrade,
-          the_predecessor_is_welcome_before_and_after_the_format_upgrade,
+          values_are_compressed_only_after_the_format_upgrade, the_predecessor_is_welcome_until_the_format_upgrade,
           a_server_of_this_version_may_join_in_the_newest_format,
           a_majority_changes_over_at_once_and_before_any_other_command,
           no_earlier_release_is_welcome_before_its_format_upgrade,

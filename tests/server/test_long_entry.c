@@ -2,6 +2,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "../filler.h"
 #include "../suite.h"
 #include "node_test.h"
 #include "server/tasks/limits.h"
@@ -46,6 +47,7 @@ START_TEST(the_leader_stays_while_its_followers_decode)
     const struct service_write write = {.op = SERVICE_SET, .key = view_of_text("a"), .value = view_of(value, size)};
     uint64_t term = 0;
 
+    fill_incompressible(value, size, 1);
     start_three();
     set_until_accepted(&servers[0], "a", "short");
     term = term_of(&servers[0]);

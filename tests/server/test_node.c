@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../filler.h"
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
@@ -151,7 +152,7 @@ START_TEST(an_undo_stays_within_what_was_checked)
 
     begin_test();
     bootstrap(new_server(0));
-    memset(long_value, 'v', sizeof long_value - 1);
+    fill_incompressible(long_value, sizeof long_value - 1, 1);
     set_until_accepted(s, "p/long", long_value);
     set_until_accepted(s, "p/a", "old");
     set_until_accepted(s, "p/b", "old");

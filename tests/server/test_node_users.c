@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../filler.h"
 #include "../store/corrupt.h"
 #include "../store/store_test.h"
 #include "../suite.h"
@@ -202,10 +203,11 @@ static enum service_code add_large_user(const char *name)
 
 START_TEST(a_full_store_takes_revocations_and_some_new_users)
 {
-    static const uint8_t value[3000];
+    static uint8_t value[3000];
     struct service_write fill = {.op = SERVICE_SET, .value = {value, sizeof value}};
     char key[16];
 
+    fill_incompressible(value, sizeof value, 1);
     begin_test();
     new_server(0)->options.max_db_size = 2u << 20;
     start_one();

@@ -671,7 +671,7 @@ END_TEST
 START_TEST(the_update_queue_drains_once_writes_have_ceased)
 {
     static char value[2000];
-    const struct command upgrade = {.op = COMMAND_FORMAT, .format = FORMAT_PACKED, .hash_key = {1, 2}};
+    const struct command upgrade = {.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {1, 2}};
     char key[16];
 
     memset(value, 'v', sizeof value - 1);

@@ -33,6 +33,7 @@ libsim_a_SOURCES = \
 	tests/sim/sim.c tests/sim/sim.h \
 	tests/sim/trace.c \
 	tests/sim/users.c \
+	tests/sim/values.c \
 	tests/linear.c tests/linear.h \
 	src/store/kv/kv_command.c src/store/kv/kv_command.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h src/store/kv/kv_tables.h src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
@@ -45,9 +46,10 @@ libsim_a_SOURCES = \
 	src/store/kv/history/kv_walk.c src/store/kv/history/kv_walk.h src/store/kv/history/key_notes.c src/store/kv/history/key_notes.h \
 	src/store/kv/kv_recent.c src/store/kv/kv_recent.h src/store/kv/kv_overlay.c src/store/kv/kv_overlay.h \
 	src/store/kv/history/kv_catch_up.c src/store/kv/history/kv_catch_up.h \
-	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c
+	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c \
+	src/api_common/feed_values.c
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
-SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+SIM_ADD = $(SIM_BELOW) libraft.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
 EXTRA_PROGRAMS += tests/sim/raftsim tests/sim/raftsim_mutant
 check_DATA += tests/sim/raftsim$(EXEEXT) tests/sim/raftsim_mutant$(EXEEXT)
@@ -97,7 +99,7 @@ tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_overlay.c src/store/kv/kv_txn.c \
 	src/store/kv/kv_auth.c src/store/kv/history/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(RAFT_MUTANT) $(SERVER_MUTANT)
-tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
 sim_test_libs = $(SIM_ADD) $(CHECK_LIBS)
 check_PROGRAMS += tests/sim/test_checkers
@@ -105,7 +107,7 @@ tests_sim_test_checkers_LDADD = $(sim_test_libs)
 check_PROGRAMS += tests/sim/test_membership
 tests_sim_test_membership_LDADD = $(sim_test_libs)
 check_PROGRAMS += tests/sim/test_replay
-tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 check_PROGRAMS += tests/sim/test_peer_review
 tests_sim_test_peer_review_LDADD = $(sim_test_libs)
 check_PROGRAMS += tests/sim/test_scenario

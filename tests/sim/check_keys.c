@@ -210,6 +210,17 @@ void check_decided(const struct machine *m, const struct changes *list)
 
 /* ---- the format upgrade ---- */
 
+void check_understood(const struct machine *m, const struct entry *e)
+{
+    struct command c;
+
+    if (m->shared.self.about.store_format >= FORMAT_COMPRESSED || entry_type(e) != RAFT_COMMAND)
+        return;
+    if (command_decode(entry_payload(e), &c) == 0 && c.plain_size != 0)
+        sim_fail(m->world, "format upgrade", "m%u runs the previous release, and gets the compressed entry %" PRIu64,
+                 m->slot + 1, entry_pos(e).index);
+}
+
 static void check_proposal(struct machine *m, unsigned format, unsigned common_format)
 {
     const struct members *members = &m->shared.membership.latest;

@@ -30,7 +30,7 @@ static uint64_t left_ms(struct machine *m, unsigned key)
 {
     const struct version *v = newest(m->world, key);
     const struct countdowns *c = &m->shared.countdowns;
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     struct record r;
 
     if (v == NULL || v->record.ttl_ms == 0 || v->since > m->seen.applied)

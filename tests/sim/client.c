@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "sim.h"
 
 #define TOKEN_SHIFT 8
@@ -50,14 +49,6 @@ struct op *op_new(struct world *w, const struct client *c, enum op_kind kind, un
     if (kind == OP_SET || kind == OP_SET_IF || kind == OP_PUT)
         op->value = w->next_value++;
     return op;
-}
-
-struct view value_bytes(struct world *w, uint64_t value)
-{
-    static uint8_t bytes[SIM_VALUE_MAX];
-
-    codec_put_u64(bytes, value);
-    return view_of(bytes, sim_random_event(w, w->config.large) ? w->config.value_max : 8);
 }
 
 uint64_t ttl_draw(const struct machine *leader)
@@ -371,8 +362,10 @@ static enum err read_key(struct machine *m, struct view key, struct store_record
     bytes_init(&value, SIM_VALUE_MAX);
     err = kv_store_get(&m->kv, key, &value, &r, &as_of);
     *applied = as_of.applied;
-    if (err == 0)
+    if (err == 0) {
+        check_plain(m->world, &r);
         *found = store_record_of(&r);
+    }
     bytes_clear(&value);
     return err;
 }
@@ -461,7 +454,7 @@ static void renewal_ends(struct world *w, const struct client *c, struct machine
 static void renew(struct world *w, const struct client *c, struct machine *m, struct pending *p)
 {
     unsigned key = w->ops[p->op].key;
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     struct record found = store_record_show(key, &p->renews, value);
     bool renewed = countdowns_renew(&m->shared, machine_ms(m), p->request.term, &found, p->renews_as_of);
 
@@ -476,7 +469,7 @@ static void renew(struct world *w, const struct client *c, struct machine *m, st
 /* Likewise the thread has made the entry without the lock. */
 static void begin_renewal_entry(struct world *w, struct machine *m, struct pending *p)
 {
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     const struct record found = store_record_show(w->ops[p->op].key, &p->renews, value);
     const struct command command = countdowns_renewal_command(&found);
 

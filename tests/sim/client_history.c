@@ -10,7 +10,9 @@
 #include "store/kv/history/kv_history.h"
 #include "store/kv/history/kv_past.h"
 #include "store/kv/kv_overlay.h"
+#include "store/kv/kv_txn.h"
 #include "wire/txn.h"
+#include "wire/txn_output.h"
 
 #define RECENT_REVISIONS 20u
 
@@ -37,8 +39,8 @@ static bool is_same(const struct record *r, struct store_record right)
 {
     const struct store_record is = record_exists(r) ? store_record_of(r) : (struct store_record){};
 
-    return is.revision == right.revision && is.value == right.value && is.created == right.created &&
-           is.version == right.version && is.ttl_ms == right.ttl_ms;
+    return is.revision == right.revision && is.value == right.value && is.form.kind == right.form.kind &&
+           is.created == right.created && is.version == right.version && is.ttl_ms == right.ttl_ms;
 }
 
 /* ---- a read at a revision equals the replay of all changes up to it ---- */
@@ -86,6 +88,64 @@ static void read_unpublished(struct machine *m, struct kv_read_txn *t, struct dr
     kv_overlay_free(overlay);
 }
 
+/* Appends a comparison that holds: of the key's value with the model's plain value. */
+static void append_value_comparison(const struct world *w, unsigned key, raft_index revision, struct bytes *steps)
+{
+    struct store_record right = model_record(w, key, revision);
+    uint8_t value[SIM_KEPT_MAX];
+
+    right.form.is_compressed = false;
+    const struct record r = store_record_show(key, &right, value);
+
+    if (record_exists(&r))
+        txn_append(
+            steps,
+            &(struct txn_step){
+                .kind = TXN_COMPARE, .key = r.key, .target = TXN_VALUE, .relation = TXN_EQUAL, .value = r.value});
+}
+
+static bool is_output_of_model(struct world *w, struct view output, raft_index revision, uint32_t keys)
+{
+    struct txn_item item;
+
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
+        const struct store_record right = model_record(w, key, revision);
+
+        if ((keys & 1u << key) == 0 || right.revision == 0)
+            continue;
+        if (!txn_output_take(&output, &item) || item.kind != TXN_ITEM_RECORD)
+            return false;
+        check_plain(w, &item.record);
+        if (key_number(item.record.key) != key || !is_same(&item.record, right))
+            return false;
+    }
+    return txn_output_take(&output, &item) && item.kind == TXN_ITEM_RANGE_END;
+}
+
+/* A read-only transaction compares and returns plain values. */
+static void read_by_txn(struct machine *m, struct kv_read_txn *t, raft_index revision, struct drawn_span drawn)
+{
+    const struct metadata *metadata = kv_read_txn_metadata(t);
+    bytes_auto_t steps = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t output = {.limit = BYTES_NO_LIMIT};
+    struct command_result result;
+
+    append_value_comparison(m->world, (unsigned)(revision % m->world->config.keys), metadata->store_revision, &steps);
+    txn_append(&steps, &(struct txn_step){.kind = TXN_READ,
+                                          .key = drawn.span.key,
+                                          .end = drawn.span.end,
+                                          .store_revision = revision,
+                                          .limit = TXN_NO_LIMIT,
+                                          .with_values = true});
+    const enum err err = kv_txn_read(kv_read_txn_tables(t, NULL), bytes_view(&steps), metadata, &output, &result);
+
+    if (err != 0 || result.outcome != COMMAND_DONE)
+        sim_fail(m->world, "result", "a transaction that must succeed fails on m%u", m->slot + 1);
+    else if (!is_output_of_model(m->world, bytes_view(&output), revision, drawn.keys))
+        sim_fail(m->world, "result", "a transaction on m%u reads wrong keys at revision %" PRIu64, m->slot + 1,
+                 revision);
+}
+
 static void read_keys(struct machine *m, struct kv_read_txn *t)
 {
     struct world *w = m->world;
@@ -100,6 +160,8 @@ static void read_keys(struct machine *m, struct kv_read_txn *t)
                  revision);
     w->tally.past_reads++;
     read_unpublished(m, t, drawn);
+    if (w->config.medium != 0) /* the other runs save the time */
+        read_by_txn(m, t, revision, drawn);
 }
 
 /* ---- the changes are those of the model ---- */

@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "sim.h"
 #include "store/kv/history/kv_catch_up.h"
 
@@ -125,27 +124,30 @@ static void gone(struct world *w, struct watcher *c)
 /* A wrong value with the right checksum reaches watches, as it does reads, until members compare
  * their hashes. So the values of a key that has had one are not checked. The store had the record
  * at `seen_at`; at its own revision a record of a restore was only staged. */
-static void excuse_value(const struct machine *m, struct record *r, raft_index seen_at, uint8_t value[8])
+static void excuse_value(const struct machine *m, struct record *r, raft_index seen_at, uint8_t value[SIM_KEPT_MAX])
 {
     const unsigned key = record_exists(r) ? key_number(r->key) : 0;
 
     if (!record_exists(r) || (m->kv.ever_wrong & 1u << key) == 0)
         return;
-    codec_put_u64(value, model_record(m->world, key, seen_at).value);
-    r->value = view_of(value, 8);
+    const struct store_record right = model_record(m->world, key, seen_at);
+
+    value_show(&right, value, r);
 }
 
 /* Now and then a line does not fit the socket, or the events of a revision do not fit memory. */
 static void take_change(struct machine *m, struct watcher *c, struct key_change *change)
 {
     struct world *w = m->world;
-    uint8_t value[8], previous_value[8];
+    uint8_t value[SIM_KEPT_MAX], previous_value[SIM_KEPT_MAX];
 
     if (!w->healed && sim_random_event(w, 100)) {
         feed_put_back(m->feed, &c->watch);
         return;
     }
     w->tally.changes_watched++;
+    check_plain(w, &change->record);
+    check_plain(w, &change->previous);
     excuse_value(m, &change->record, change->record.revision, value);
     excuse_value(m, &change->previous, change->record.revision - 1, previous_value);
     check_change(w, &c->stream, change);

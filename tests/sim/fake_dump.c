@@ -172,7 +172,7 @@ enum err dump_file_remove(const char *path)
  * object are silent, two members would have it, and no majority could tell which is right. */
 static void encode_slot(struct dump_encoder *e, unsigned key, struct store_record slot)
 {
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     struct record r = store_record_show(key, &slot, value);
 
     if (slot.revision != 0)
@@ -182,7 +182,7 @@ static void encode_slot(struct dump_encoder *e, unsigned key, struct store_recor
 static void encode_rows(struct dump_encoder *e, const struct kv_store *s)
 {
     for (uint64_t i = 0; i < s->committed.row_count; i++) {
-        uint8_t value[8];
+        uint8_t value[SIM_KEPT_MAX];
         const struct history_row row = sim_row_show(s, i);
         const struct record old = store_record_show(s->rows[i].key, &s->rows[i].old, value);
 
@@ -286,7 +286,7 @@ static enum err decode(struct kv_store *s, struct view in, struct store_state *s
         sim_row_append(s, state, &row, &record);
     while (dump_read_auth(r, &record))
         users_write_row(&state->users, &record);
-    while (reader_next(r, &record))
+    while (reader_next_stored(r, &record))
         take_record(state, &record);
     err = r->err;
     if (err == 0) {

@@ -62,8 +62,8 @@ static enum err read_old(void *store, struct view key, struct history_old old, s
     CHECK(key_number(key) == r->key);
     CHECK(old.revision == r->old.revision);
     bytes_reset(buffer);
-    *out = store_record_show(r->key, &r->old, bytes_reserve(buffer, 8));
-    buffer->size = 8;
+    *out = store_record_show(r->key, &r->old, bytes_reserve(buffer, SIM_KEPT_MAX));
+    buffer->size = out->value.size;
     return 0;
 }
 
@@ -104,7 +104,7 @@ static enum err append(void *store, const struct history_row *row, const struct 
     struct kv_store *s = store;
     const unsigned key = key_number(row->key);
     const struct store_record slot = store_true_record(&s->now, key);
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     const struct record truth = store_record_show(key, &slot, value);
 
     s->now.metadata.kept.sum += content_row_hash(row, &truth) - content_row_hash(row, old);

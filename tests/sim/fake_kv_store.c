@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "sim.h"
 #include "store/kv/kv_command.h"
 #include "store/kv/kv_cost.h"
@@ -15,7 +14,7 @@ struct kv_read_txn {
     struct store_record records[SIM_KEYS_MAX];
     uint32_t corrupt;
     raft_index applied;
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     struct kv_store *store; /* which does not change while it is open */
     struct kv_tables tables;
 };
@@ -95,6 +94,7 @@ uint64_t store_record_hash(unsigned key, const struct store_record *slot)
 {
     uint64_t attributes = sim_mix(slot->created << 32 | slot->version, slot->lease << 32 | slot->ttl_ms);
 
+    attributes += (uint64_t)(2 * slot->form.kind + slot->form.is_compressed) << 56;
     return slot->revision == 0
                ? 0
                : sim_mix(sim_mix(key + attributes + slot->started_ms * SIM_KEYS_MAX, slot->revision), slot->value);
@@ -102,28 +102,36 @@ uint64_t store_record_hash(unsigned key, const struct store_record *slot)
 
 struct store_record store_record_of(const struct record *r)
 {
-    CHECK(r->value.size >= 8);
-    return (struct store_record){
-        r->revision, codec_get_u64(r->value.data), r->created, r->version, r->lease, r->ttl_ms, r->started_ms};
+    struct store_record slot = {.revision = r->revision,
+                                .created = r->created,
+                                .version = r->version,
+                                .lease = r->lease,
+                                .ttl_ms = r->ttl_ms,
+                                .started_ms = r->started_ms};
+
+    value_take(r, &slot);
+    return slot;
 }
 
 bool store_records_look_alike(struct store_record a, struct store_record b)
 {
     a.started_ms = b.started_ms;
+    a.form.is_compressed = b.form.is_compressed;
     return memcmp(&a, &b, sizeof a) == 0;
 }
 
-struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8])
+struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[SIM_KEPT_MAX])
 {
-    codec_put_u64(value, slot->value);
-    return (struct record){.key = key_name(key),
-                           .value = view_of(value, 8),
-                           .revision = slot->revision,
-                           .created = slot->created,
-                           .version = slot->version,
-                           .lease = slot->lease,
-                           .ttl_ms = slot->ttl_ms,
-                           .started_ms = slot->started_ms};
+    struct record r = {.key = key_name(key),
+                       .revision = slot->revision,
+                       .created = slot->created,
+                       .version = slot->version,
+                       .lease = slot->lease,
+                       .ttl_ms = slot->ttl_ms,
+                       .started_ms = slot->started_ms};
+
+    value_show(slot, value, &r);
+    return r;
 }
 
 /* SIM_KEYS_MAX: all keys are less. */
@@ -140,7 +148,7 @@ static unsigned first_from(const struct store_record *records, struct view from)
  * intact again. */
 static enum err find(void *context, struct view key, unsigned flags, struct record *out)
 {
-    static uint8_t value[8];
+    static uint8_t value[SIM_KEPT_MAX];
     const struct kv_store *s = context;
     unsigned number = (flags & KV_FIND_FROM) != 0 ? first_from(s->now.records, key) : key_number(key);
 
@@ -155,7 +163,7 @@ static enum err find(void *context, struct view key, unsigned flags, struct reco
 /* An undo compares values, so with a wrong one it would decide otherwise than the model. */
 static enum err find_true(void *context, struct view key, unsigned flags, struct record *out)
 {
-    static uint8_t value[8];
+    static uint8_t value[SIM_KEPT_MAX];
     const struct kv_store *s = context;
     enum err err = find(context, key, flags, out);
 
@@ -532,8 +540,8 @@ enum err kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
     return 0;
 }
 
-enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
-                      struct kv_as_of *as_of)
+enum err kv_store_get_stored(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                             struct kv_as_of *as_of)
 {
     struct kv_read_txn *v = NULL;
     enum err err = 0;
@@ -582,6 +590,11 @@ bool kv_store_find_corrupt_page(struct kv_store *, uint64_t, uint64_t *page)
 {
     *page = 0;
     return false;
+}
+
+enum err kv_store_scrub_values(struct kv_store *, uint64_t *, unsigned)
+{
+    return ERR_NOT_FOUND;
 }
 
 enum err kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)

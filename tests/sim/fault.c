@@ -110,6 +110,8 @@ static void draw_features(struct sim_config *c, struct world *r)
         c->user_changes = 100;
     if (sim_mix(c->seed, SIM_MACHINES) % 8 == 2) /* as above; this spares those in tests/SEEDS */
         c->places = 3;
+    if (sim_mix(c->seed, 4) % 4 == 3) /* as above */
+        c->medium = 1 + sim_mix(c->seed, SIM_VALUE_MAX) % 1000;
 }
 
 void config_draw(struct sim_config *c, uint64_t seed)

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "sim.h"
 #include "wire/txn.h"
 
@@ -38,7 +37,11 @@ struct version *model_version(const struct key_fact *k, raft_index index)
 
 static struct store_record first_version(const struct turn *t, const struct record *r)
 {
-    return (struct store_record){t->index, codec_get_u64(r->value.data), t->index, 1, r->lease, r->ttl_ms, 0};
+    struct store_record slot = {
+        .revision = t->index, .created = t->index, .version = 1, .lease = r->lease, .ttl_ms = r->ttl_ms};
+
+    value_take(r, &slot);
+    return slot;
 }
 
 static void set(struct turn *t, const struct record *r)
@@ -74,7 +77,7 @@ static void apply_single(struct turn *t, const struct command *c)
         drop(t, key);
     } else {
         t->result.outcome = revision != 0 ? COMMAND_REPLACED : COMMAND_CREATED;
-        set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
+        set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms, .plain_size = c->plain_size});
     }
     t->result.key_revision = t->next[key].revision;
 }
@@ -160,7 +163,7 @@ static void apply_txn(struct turn *t, struct view steps)
         } else if (s.kind == TXN_SKIP) {
             skip = s.skip;
         } else if (s.kind == TXN_PUT) {
-            set(t, &(struct record){.key = s.key, .value = s.value, .ttl_ms = s.ttl_ms});
+            set(t, &(struct record){.key = s.key, .value = s.value, .ttl_ms = s.ttl_ms, .plain_size = s.plain_size});
         } else if (s.kind == TXN_DELETE) {
             drop_named(t, &s);
         }
@@ -271,7 +274,7 @@ static void undo_keys(struct turn *t, const struct undo *u)
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
         const struct store_record then = model_record(t->world, key, of_revision ? u->revision - 1 : u->revision);
         const struct store_record *now = &t->model->records[key];
-        uint8_t value[8];
+        uint8_t value[SIM_KEPT_MAX];
 
         if (!is_undone(t, u, key, &then))
             continue;
@@ -315,7 +318,7 @@ static void count_row(struct turn *t, const struct command *c, unsigned key, str
 {
     struct key_fact *k = &t->world->checker.keys[key];
     const struct history_row row = {.position = {t->index, number}, .key = key_name(key), .origin = c->envelope.origin};
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     const struct record shown = store_record_show(key, &old, value);
 
     k->versions[k->count - 1].history_bytes = history_row_bytes(&row, &shown);
@@ -347,6 +350,8 @@ static void apply_restore(struct turn *t, const struct command *c)
 
 static unsigned format_needed(const struct command *c)
 {
+    if (c->plain_size != 0)
+        return FORMAT_COMPRESSED;
     return c->op == COMMAND_BUMP || c->op == COMMAND_AUTH ? FORMAT_USERS : FORMAT_HISTORY;
 }
 
@@ -441,6 +446,8 @@ static void note_version(struct turn *t, unsigned key, enum key_event kind)
     w->tally.long_expiries += kind == KEY_EXPIRED && time_is_long(w, t->model->records[key].ttl_ms);
     t->model->hash += store_record_hash(key, &t->next[key]) - store_record_hash(key, &t->model->records[key]);
     t->model->records[key] = t->next[key];
+    w->tally.compressed_sets += t->next[key].form.is_compressed;
+    w->tally.incompressible_sets += t->next[key].form.kind == VALUE_INCOMPRESSIBLE;
     w->tally.ttl_sets += t->next[key].ttl_ms != 0;
     w->tally.expiries += kind == KEY_EXPIRED;
 }

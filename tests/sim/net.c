@@ -287,6 +287,8 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
         m->formats.heard[c->from] = w->incoming->message.term;
     if (w->incoming->message.type == RAFT_APPEND_ENTRIES_RESPONSE) /* as receiver.c does */
         bytes_clear(&c->entry_pieces);
+    for (unsigned i = 0; i < w->incoming->count; i++)
+        check_understood(m, w->incoming->entries[i]);
     w->asks_again = check_repeats_vote(m, &w->incoming->message) ? w->incoming->message.from : 0;
     err = deliver_message(&m->shared, machine_ms(m), &c->hello, w->incoming, &refusal);
     incoming_clear(w->incoming);

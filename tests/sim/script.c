@@ -48,6 +48,7 @@ static const struct field {
     FIELD(batch, 1, CLIENT_BATCH),
     FIELD(large, 0, 1000),
     FIELD(value_max, 0, SIM_VALUE_MAX),
+    FIELD(medium, 0, 1000),
     FIELD(reads, 300, 1000),
     FIELD(deletes, 0, 1000),
     FIELD(conditions, 0, 1000),

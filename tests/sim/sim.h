@@ -33,10 +33,11 @@
 #define SIM_USERS        3
 #define SIM_USER_ROWS    (2 * SIM_USERS)
 #define SIM_VALUE_MAX    (1u << 20)
+#define SIM_KEPT_MAX     1100u /* bytes of the longest value that a store keeps in full */
 #define SIM_TASKS        (8 + RAFT_MEMBERS_MAX)
 #define SIM_DUMP         "dump" /* file names */
 #define SIM_INCOMING     "incoming"
-#define SIM_FILE_MAX     (1u << 20)
+#define SIM_FILE_MAX     (1u << 24)
 #define SIM_CLUSTER      UINT64_C(0x5eed)
 #define SIM_ENTRY_COST   100u /* bytes that an entry counts in a log on disk, whatever its size */
 #define SIM_LOG_BYTES    (UINT64_C(1) << 40)
@@ -109,8 +110,9 @@ struct sim_config {
     uint64_t think_max;      /* a client's pause between two operations */
     uint64_t client_timeout; /* after which a client gives up */
     uint64_t batch;          /* largest number of writes that a client begins at once */
-    uint64_t large;          /* per mille of values have value_max bytes; the others have eight */
+    uint64_t large;          /* per mille of values have value_max incompressible bytes */
     uint64_t value_max;
+    uint64_t medium;                     /* per mille of the other values are not VALUE_SMALL */
     uint64_t reads, deletes, conditions; /* per mille of operations, of writes, of writes */
     /* per mille of writes set many keys; per mille of a client's turns restore a backup */
     uint64_t many, restores;
@@ -197,15 +199,27 @@ void disk_log_clear(struct log_store *s);
 /* deletes the entries after `last`, as an older copy of the disk does; the member must be down */
 void disk_log_set_back(struct log_store *s, raft_index last);
 
+enum value_kind : uint32_t {
+    VALUE_SMALL, /* eight bytes; also what a store keeps of a large value */
+    /* The medium values have COMPRESSION_VALUE_MIN to SIM_KEPT_MAX bytes. */
+    VALUE_COMPRESSIBLE,
+    VALUE_INCOMPRESSIBLE
+};
+struct value_form { /* it has no padding, since records are compared with memcmp */
+    enum value_kind kind;
+    uint32_t is_compressed;
+};
 struct store_record {
     raft_index revision; /* 0: no such key */
-    uint64_t value;
+    uint64_t value;      /* its number (values.c) */
+    struct value_form form;
     uint64_t created, version, lease, ttl_ms, started_ms; /* as in struct record */
 };
+/* The run fails unless the whole value is one that a client writes. */
 struct store_record store_record_of(const struct record *r);
-/* The other way; the value is a view of `value`. */
-struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8]);
-/* To a client, who does not see the start of a time to live. */
+/* The other way; the value is in its stored form, and is a view of `value`. */
+struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[SIM_KEPT_MAX]);
+/* To a client, who sees neither the start of a time to live nor compression. */
 bool store_records_look_alike(struct store_record a, struct store_record b);
 /* The staged records of a restore (store/kv/kv_restore.c). */
 struct staged_restore {
@@ -643,6 +657,8 @@ struct watcher {
     X(claims_repeated)                                                                                                 \
     X(claims_refused)                                                                                                  \
     X(older_starts)                                                                                                    \
+    X(compressed_sets)                                                                                                 \
+    X(incompressible_sets)                                                                                             \
     X(decided)                                                                                                         \
     X(ttl_sets)                                                                                                        \
     X(long_sets)                                                                                                       \
@@ -828,11 +844,17 @@ void clients_stopped(struct world *w, struct machine *m);
 void client_overwrite(struct world *w, struct machine *leader, unsigned key);
 /* the last of w->ops */
 struct op *op_new(struct world *w, const struct client *c, enum op_kind kind, unsigned key);
-struct view value_bytes(struct world *w, uint64_t value); /* valid until the next call */
-uint64_t ttl_draw(const struct machine *leader);          /* for a set; 0: none */
+uint64_t ttl_draw(const struct machine *leader); /* for a set; 0: none */
 /* Names ascend, and two share their first byte. Traces call a key "k" and its number. */
 struct view key_name(unsigned key);
 unsigned key_number(struct view key); /* SIM_KEYS_MAX: not a key of the simulator */
+
+/* ---- the bytes of values (values.c) ---- */
+struct view value_bytes(struct world *w, uint64_t value); /* valid until the next call */
+/* These two convert the value alone, for store_record_show and store_record_of. */
+void value_show(const struct store_record *slot, uint8_t buffer[SIM_KEPT_MAX], struct record *r);
+void value_take(const struct record *r, struct store_record *slot);
+void check_plain(struct world *w, const struct record *r); /* a client has received the record */
 
 /* ---- bulk writes and restores (client_many.c) ---- */
 bool many_begin(struct world *w, struct client *c, struct machine *m, struct pending *p);
@@ -912,6 +934,8 @@ void check_admission(const struct machine *m, raft_index revision, bool admits);
 void check_gone(const struct machine *m, raft_index revision);
 void check_decided(const struct machine *m, const struct changes *list);
 void check_format_upgrade(struct machine *m);
+/* m has received the entry. */
+void check_understood(const struct machine *m, const struct entry *e);
 const char *keys_unexpired(const struct world *w); /* NULL: no key has a time to live */
 /* check_time.c */
 bool time_is_long(const struct world *w, uint64_t ttl_ms);

@@ -817,7 +817,7 @@ START_TEST(a_long_ttl_that_restarts)
 {
     struct world *w = a_world_with_a_long_time();
     struct machine *m = machine_leader(w);
-    uint8_t value[8];
+    uint8_t value[SIM_KEPT_MAX];
     const struct record r = store_record_show(0, &w->checker.model.records[0], value);
 
     ck_assert(countdowns_renew(&m->shared, machine_ms(m), m->seen.term, &r, m->seen.applied));
@@ -865,7 +865,7 @@ START_TEST(a_broken_stream)
     set_two(w, 0);
     for (const char *line = streams[_i]; *line != '\0'; before = *line++) {
         unsigned n = (unsigned)*line % 4;
-        uint8_t value[8];
+        uint8_t value[SIM_KEPT_MAX];
         struct key_change change = {
             .kind = before == '-' ? KEY_DELETED : KEY_SET,
             .record = store_record_show(n % 2, &w->checker.keys[n % 2].versions[n / 2].record, value)};
@@ -959,6 +959,56 @@ START_TEST(a_format_upgrade_too_soon)
 }
 END_TEST
 
+/* Returns a command that sets key 0 to a compressed value in `buffer`. */
+static struct command a_compressed_set(uint8_t buffer[SIM_KEPT_MAX])
+{
+    const struct store_record slot = {.value = 1, .form = {VALUE_COMPRESSIBLE, true}};
+    const struct record r = store_record_show(0, &slot, buffer);
+
+    return (struct command){.op = COMMAND_SET, .key = r.key, .value = r.value, .plain_size = r.plain_size};
+}
+
+/* Case 0: the entry precedes the format upgrade. Case 1: it reaches the previous release. */
+START_TEST(a_compressed_entry_too_soon)
+{
+    struct world *w = a_silent_world(_i == 0 ? 1 : 0);
+    struct machine *m = machine_leader(w);
+    uint8_t value[SIM_KEPT_MAX];
+    const struct command set = a_compressed_set(value);
+
+    if (_i == 1)
+        a_follower(w)->shared.self.about.store_format = FORMAT_WINDOW_MIN;
+    shared_propose(&m->shared, machine_ms(m), envelopes_entry(&m->shared.envelopes, &set), NULL);
+    machine_touched(m);
+    world_run_for(w, 200000);
+    objects(w, "format upgrade");
+}
+END_TEST
+
+/* Case 0: the last byte is wrong. Case 1: it is missing. Case 2: a compressed value has lost its
+ * plain size. Case 3: a client gets a compressed value. */
+START_TEST(a_wrong_value)
+{
+    struct world *w = a_silent_world(0);
+    const struct store_record slot = {.value = 1, .form = {VALUE_COMPRESSIBLE, _i >= 2}};
+    uint8_t value[SIM_KEPT_MAX];
+    struct record r = store_record_show(0, &slot, value);
+
+    ck_assert(store_records_look_alike(store_record_of(&r), slot));
+    ck_assert(!w->failed);
+    if (_i == 0)
+        value[r.value.size - 1] ^= 1;
+    else if (_i == 1)
+        r.value.size--;
+    else if (_i == 2)
+        r.plain_size = 0;
+    else
+        check_plain(w, &r);
+    (void)store_record_of(&r);
+    objects(w, "value");
+}
+END_TEST
+
 START_TEST(a_bump_before_the_format_upgrade)
 {
     struct world *w = a_silent_world(1);
@@ -1021,6 +1071,8 @@ static void add_key_tests(TCase *tests)
     tcase_add_loop_test(tests, a_watch_that_lags_or_ends_without_need, 0, 3);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
     tcase_add_loop_test(tests, a_format_upgrade_too_soon, 0, 6);
+    tcase_add_loop_test(tests, a_compressed_entry_too_soon, 0, 2);
+    tcase_add_loop_test(tests, a_wrong_value, 0, 4);
     tcase_add_test(tests, a_bump_before_the_format_upgrade);
     tcase_add_test(tests, drawn_runs_have_every_operation);
 }

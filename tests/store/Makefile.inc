@@ -8,7 +8,7 @@ tests_store_libsupport_a_SOURCES = \
 	tests/store/queue_check.c tests/store/queue_check.h \
 	tests/store/store_test.c tests/store/store_test.h
 store_test_libs = tests/store/libsupport.a libstore.a libwire.a libbase.a \
-	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+	$(LMDB_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 # Verifies the update queue after each commit (queue_check.h).
 check_queue = -Wl,--wrap=kv_store_open,--wrap=kv_store_commit
 
@@ -90,5 +90,7 @@ tests_store_test_spill_LDADD = $(store_test_libs) -ldl
 check_PROGRAMS += tests/store/test_split
 tests_store_test_split_LDADD = $(store_test_libs)
 tests_store_test_split_LDFLAGS = $(AM_LDFLAGS) $(check_queue)
+check_PROGRAMS += tests/store/test_values
+tests_store_test_values_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_verify
 tests_store_test_verify_LDADD = $(store_test_libs)

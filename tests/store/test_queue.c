@@ -71,7 +71,7 @@ static struct view key_of(unsigned i)
 
 static struct view value_of(size_t size)
 {
-    static char value[2 * KV_QUEUE_VALUE_MAX];
+    static char value[2 * LARGE_VALUE_BYTES];
 
     memset(value, 'a' + (int)(last % 26), size);
     snprintf(value, 30, "<value of %08llu>", (unsigned long long)last + 1);
@@ -301,7 +301,7 @@ static size_t random_size(void)
 {
     const uint32_t limits[] = {40, 600, 600, 600, 600, 600, 600, 5000};
 
-    return random_below(random_below(300) == 0 ? 2 * KV_QUEUE_VALUE_MAX : limits[random_below(8)]);
+    return random_below(random_below(300) == 0 ? 2 * LARGE_VALUE_BYTES : limits[random_below(8)]);
 }
 
 /* One transaction changes `count` keys, from number `first` on in steps of `stride`. */
@@ -411,7 +411,7 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
     uint64_t longest = 0, merged = 0;
 
     random_seed((uint32_t)_i + 1);
-    open_both(FORMAT_PACKED, _i % 2 == 0 ? SMALL_QUOTA / 2 : SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, _i % 2 == 0 ? SMALL_QUOTA / 2 : SMALL_QUOTA);
     old = open_readers();
 
     for (unsigned round = 1; round <= 60; round++) {
@@ -432,7 +432,7 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
         longest = queued() > longest ? queued() : longest;
         merged += store->state.queue.begin - begin;
         ck_assert_uint_le(kv_queue_length(&store->state.queue, queue_versions_committed(store->queue_versions)),
-                          quota / KV_QUEUE_SPACE_PART + KV_QUEUE_VALUE_MAX);
+                          quota / KV_QUEUE_SPACE_PART + LARGE_VALUE_BYTES);
         if (round == 33)
             load_own_snapshot();
         if (round == 45)
@@ -457,14 +457,14 @@ END_TEST
 
 START_TEST(each_format_queues_only_what_its_release_reads)
 {
-    const unsigned expected[] = {[FORMAT_USERS] = 0, [FORMAT_PACKED] = 1, [FORMAT_QUEUED] = 3};
+    const unsigned expected[] = {[FORMAT_USERS] = 0, [FORMAT_PACKED] = 0, [FORMAT_QUEUED] = 3, [FORMAT_COMPRESSED] = 3};
 
     open_both((unsigned)_i, SMALL_QUOTA);
 
-    set(1, KV_QUEUE_VALUE_MAX);
+    set(1, LARGE_VALUE_BYTES);
     set(KEYS, 500);
     erase(2);
-    set(3, KV_QUEUE_VALUE_MAX + 1); /* large values and their successors are never queued */
+    set(3, LARGE_VALUE_BYTES + 1); /* large values and their successors are never queued */
     set(3, 500);
     commit();
 
@@ -534,7 +534,7 @@ START_TEST(a_deletion_in_the_table_does_not_revive_a_creation)
     open_both(FORMAT_QUEUED, SMALL_QUOTA);
     set(1, 10);
     set(KEYS, 10);
-    set(KEYS, KV_QUEUE_VALUE_MAX + 1);
+    set(KEYS, LARGE_VALUE_BYTES + 1);
 
     erase(KEYS);
     restart();
@@ -571,7 +571,7 @@ START_TEST(a_deletion_between_two_deleted_runs_merges_them)
     open_both(FORMAT_QUEUED, SMALL_QUOTA);
     erase(middle);
     drain();
-    set(middle, _i == 0 ? KV_QUEUE_VALUE_MAX + 1 : 10);
+    set(middle, _i == 0 ? LARGE_VALUE_BYTES + 1 : 10);
     for (unsigned distance = 1; distance <= middle; distance++) {
         erase(middle - distance);
         erase(middle + distance);
@@ -682,7 +682,7 @@ static unsigned overfill_queue(void)
         set(n * 7 % KEYS, 500);
         bypassed += store->open.state.queue.end == end;
         ck_assert_uint_le(kv_queue_length(&store->open.state.queue, store->open.queue.index),
-                          store->open.queue_limit + KV_QUEUE_VALUE_MAX);
+                          store->open.queue_limit + LARGE_VALUE_BYTES);
     }
     commit();
     compare_and_close(open_readers());
@@ -780,7 +780,7 @@ static void delete_and_restart(struct deleted_run run)
 
     open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
     for (unsigned i = 1; i < 400; i++) /* a large store merges slowly */
-        set(outside + i, 2 * KV_QUEUE_VALUE_MAX);
+        set(outside + i, 2 * LARGE_VALUE_BYTES);
     commit();
     set(outside, 10); /* the oldest record keeps the others in the queue */
     for (unsigned i = run.begin; i < run.end; i++) {
@@ -847,7 +847,7 @@ START_TEST(scans_find_new_keys_among_obsolete_items)
     for (unsigned round = 0; round < 6; round++) {
         const unsigned updated = run.begin + random_below(run.end - run.begin);
 
-        set(updated, KV_QUEUE_VALUE_MAX + 1); /* this write and the next one go to the table */
+        set(updated, LARGE_VALUE_BYTES + 1); /* this write and the next one go to the table */
         set(updated, 10);
         set(updated, 20);
         for (unsigned n = 0; n <= round; n++)
@@ -1326,7 +1326,7 @@ static void add(TCase *t)
     if (ONLY_THREADS)
         return;
     tcase_add_loop_test(t, the_queue_is_invisible_through_restarts_rollbacks_and_snapshots, 0, 4);
-    tcase_add_loop_test(t, each_format_queues_only_what_its_release_reads, FORMAT_USERS, FORMAT_QUEUED + 1);
+    tcase_add_loop_test(t, each_format_queues_only_what_its_release_reads, FORMAT_USERS, KV_STORE_FORMAT + 1);
     tcase_add_test(t, a_deletion_in_the_table_does_not_revive_a_creation);
     tcase_add_test(t, scans_skip_few_deleted_keys);
     tcase_add_loop_test(t, a_deletion_between_two_deleted_runs_merges_them, 0, 2);

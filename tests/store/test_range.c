@@ -256,7 +256,8 @@ static void expect_next(struct list *l, enum err (*read)(struct kv_range *, stru
     CHECK(err == 0);
     CHECK(view_equal(r.key, key_of(number)));
     CHECK(r.revision == revision);
-    CHECK(view_equal(r.value, view_of(&revision, sizeof revision)));
+    CHECK(r.value.size == sizeof revision);
+    CHECK(read == kv_range_skim || view_equal(r.value, view_of(&revision, sizeof revision)));
 }
 
 static void look_ahead(struct list *l, uint64_t count)

@@ -1,9 +1,11 @@
 # Unit tests of src/wire.
 
-wire_test_libs = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+wire_test_libs = libwire.a libbase.a $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 
 check_PROGRAMS += tests/wire/test_command
 tests_wire_test_command_LDADD = $(wire_test_libs)
+check_PROGRAMS += tests/wire/test_compression
+tests_wire_test_compression_LDADD = $(wire_test_libs)
 check_PROGRAMS += tests/wire/test_content
 tests_wire_test_content_LDADD = $(wire_test_libs)
 check_PROGRAMS += tests/wire/test_dump

@@ -80,7 +80,8 @@ struct service_range *listing_open(struct exchange *x, const struct listing_quer
     const struct service_range_query of_range = {
         .keys = {first_key(x->key, query, first_bytes), txn_prefix_end(x->key, end_bytes)},
         .at = x->at,
-        .is_in_parts = query->limit != LISTING_NO_LIMIT};
+        .is_in_parts = query->limit != LISTING_NO_LIMIT,
+        .omits_values = query->form != FORM_JSON_LINES && query->preview_bytes == 0};
     struct service_range *range = NULL;
 
     CHECK(http_request_is_in_worker(x->request));

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "store/disk/file.h"
 #include "wire/command.h"
+#include "wire/compression.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/txn.h"
 
@@ -45,6 +46,8 @@ static void remark_entry(const struct saving *s, const char *effect)
 /* An import has no leases, and without its lease a lock would be held for ever. */
 static void save_record(struct saving *s, struct record r)
 {
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
+
     if (r.is_lease) {
         remark_entry(s, "grants a lease");
         return;
@@ -53,6 +56,11 @@ static void save_record(struct saving *s, struct record r)
         remark_key(s, "sets, with a lease,", r.key);
         return;
     }
+    if (!compression_is_valid(&r)) {
+        remark_key(s, "sets, with a corrupt value,", r.key);
+        return;
+    }
+    compression_expand(&r, &value);
     r.revision = s->index;
     jsonl_append(&s->lines, &r);
     s->keys++;
@@ -69,11 +77,7 @@ static void save_step(struct saving *s, const struct txn_step *step)
     else if (step->kind == TXN_PUT && (step->keeps_value || step->keeps_lease))
         remark_key(s, "sets, keeping its value or lease,", step->key);
     else if (step->kind == TXN_PUT)
-        save_record(s, (struct record){.key = step->key,
-                                       .value = step->value,
-                                       .lease = step->lease,
-                                       .ttl_ms = step->ttl_ms,
-                                       .is_lease = step->is_lease});
+        save_record(s, txn_record_of(step));
 }
 
 /* Takes the steps that run if all comparisons hold. */
@@ -108,7 +112,7 @@ static void save_command(struct saving *s, const struct command *c)
     switch (c->op) {
     case COMMAND_SET:
     case COMMAND_SET_TTL:
-        save_record(s, (struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
+        save_record(s, command_record_of(c));
         break;
     case COMMAND_SET_MANY:
         save_many(s, c->value);

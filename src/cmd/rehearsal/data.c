@@ -9,6 +9,7 @@
 #include "etcd_files/buckets.h"
 #include "etcd_files/fields.h"
 #include "etcd_files/import.h"
+#include "wire/compression.h"
 #include "wire/cost.h"
 
 /* A key of the bucket "alarm" is a protobuf message with these fields and types. */
@@ -23,12 +24,17 @@ struct totals {
 
 static void add_record(struct totals *t, const struct record *record)
 {
+    bytes_auto_t buffer = {.limit = BYTES_NO_LIMIT};
+    struct record stored = *record;
+
+    if (record->value.size <= OPTIONS_VALUE_SIZE_MAX) {
+        t->largest_value = MAX(t->largest_value, record->value.size);
+        compression_compress(&stored, &buffer);
+    }
     t->count++;
     t->key_bytes += record->key.size;
     t->value_bytes += record->value.size;
-    t->store_bytes += cost_when_loaded(record, (uint64_t)sysconf(_SC_PAGESIZE));
-    if (record->value.size <= OPTIONS_VALUE_SIZE_MAX)
-        t->largest_value = MAX(t->largest_value, record->value.size);
+    t->store_bytes += cost_when_loaded(&stored, (uint64_t)sysconf(_SC_PAGESIZE));
 }
 
 /* The import reports a change that cannot be decoded. */

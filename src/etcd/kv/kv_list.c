@@ -88,8 +88,6 @@ static bool take_record(struct rpc *r, range_reader *read, struct walk_progress 
         return false;
     }
     t->records++;
-    if (q->keys_only)
-        out->value.size = 0;
     return true;
 }
 
@@ -145,7 +143,8 @@ static bool open_range(struct rpc *r, struct list *l)
     struct service_range_query query = {.keys = span_of_request(r),
                                         .descends = q->sort_order == ETCD_SORT_DESCEND,
                                         .is_counted = true,
-                                        .is_in_parts = true};
+                                        .is_in_parts = true,
+                                        .omits_values = q->keys_only};
 
     if (q->revision > 0)
         query.at = (struct service_as_of){.kind = AS_OF_REVISION, .revision = (uint64_t)q->revision};

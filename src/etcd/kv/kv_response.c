@@ -47,6 +47,7 @@ static void append_header(struct bytes *out, const struct etcd_header *header)
 
 struct etcd_key_value kv_response_key_value(const struct record *record)
 {
+    CHECK(!record_is_compressed(record));
     return (struct etcd_key_value){.key = record->key,
                                    .create_revision = (int64_t)record->created,
                                    .mod_revision = (int64_t)record->revision,

@@ -106,7 +106,7 @@ static struct slice gather_events(struct range_watch *w)
             /* The watch may be ahead of the feed. */
             feed->store_revision = MAX(feed->store_revision, change.record.revision);
             gather_event(w, &change, &t);
-            t.changes++;
+            t.changes += watch_stream_work_of(&change);
         } else {
             t.steps++;
         }

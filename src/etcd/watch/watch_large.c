@@ -97,7 +97,7 @@ static enum large_result measure(struct range_watch *w)
 
         switch (feed_next(feed, &w->in_feed, &change)) {
         case FEED_CHANGE:
-            changes++;
+            changes += watch_stream_work_of(&change);
             if (watch_stream_event(w, &change, &event) && !measure_event(w, &event))
                 return LARGE_TOO_LARGE;
             break;

@@ -12,6 +12,7 @@
 #include <sys/queue.h>
 
 #include "api_common/feed.h"
+#include "etcd/limits.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 #include "etcd/watch/watch_encoding.h"
@@ -97,6 +98,11 @@ size_t watch_stream_slice_bytes(const struct watch_stream *s);
  * the `partial` buffers of all watches together would exceed WATCH_PARTIAL_BYTES_MAX. */
 bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events);
 struct bytes watch_stream_take_partial(struct range_watch *w);
+/* Returns how much a change counts towards WATCH_SLICE_CHANGES_MAX. */
+static inline unsigned watch_stream_work_of(const struct key_change *change)
+{
+    return 1 + (unsigned)((change->record.value.size + change->previous.value.size) / WATCH_SLICE_CHANGE_BYTES);
+}
 /* Sets *out to the watch's event for the change. Returns false if the watch's filters exclude the
  * change. */
 bool watch_stream_event(const struct range_watch *w, const struct key_change *change, struct watch_event *out);

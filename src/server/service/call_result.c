@@ -60,6 +60,8 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
     r->found = (struct record){};
     if (c->is_lease)
         err = kv_store_get_lease(n->kv, call_key(c), value, &r->found, &as_of);
+    else if (c->kind == CALL_RENEW) /* it needs only the space that the value takes */
+        err = kv_store_get_stored(n->kv, call_key(c), value, &r->found, &as_of);
     else
         err = kv_store_get(n->kv, call_key(c), value, &r->found, &as_of);
     r->code = service_of_store(n, err, call_key(c), r);
@@ -152,7 +154,7 @@ static void renew(struct node *n, struct service_call *c, struct service_result 
         node_unlock_unchanged(n, &s);
         read_key(n, c, &value, r);
         c->renewed_bytes = value.size > SERVICE_RENEWAL_FREE_BYTES ? value.size : 0;
-        r->found.value = view_of(NULL, 0);
+        record_omit_value(&r->found);
         bytes_clear(&value); /* outside the mutex */
         s = node_lock(n);
     }

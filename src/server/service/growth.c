@@ -15,12 +15,13 @@
 
 static int64_t bytes_in_prefix(const struct record *r)
 {
-    return (int64_t)(r->key.size + r->value.size);
+    return (int64_t)(r->key.size + record_plain_size(r));
 }
 
 static int64_t bytes_in_store(const struct record *r)
 {
-    const struct command set = {.op = COMMAND_SET, .key = r->key, .value = r->value, .ttl_ms = r->ttl_ms};
+    const struct command set = {
+        .op = COMMAND_SET, .key = r->key, .value = r->value, .plain_size = r->plain_size, .ttl_ms = r->ttl_ms};
     struct cost cost = {};
 
     if (r->key.size > 0)
@@ -83,7 +84,7 @@ static struct record look_up(struct tally *t, struct view key)
     struct kv_as_of ignored;
 
     bytes_reset(&t->value);
-    if (!t->may_read || kv_store_get(t->node->kv, key, &t->value, &found, &ignored) != 0)
+    if (!t->may_read || kv_store_get_stored(t->node->kv, key, &t->value, &found, &ignored) != 0)
         return absent;
     found.key = key;
     return found;
@@ -127,10 +128,12 @@ static void add_records(struct tally *t, struct view records)
 
 static void add_step(struct tally *t, const struct txn_step *step)
 {
+    const struct record put = txn_record_of(step);
+
     if (step->is_lease)
         return;
     if (step->kind == TXN_PUT && !step->keeps_value)
-        add_put(t, &(struct record){.key = step->key, .value = step->value, .ttl_ms = step->ttl_ms});
+        add_put(t, &put);
     if (step->kind == TXN_DELETE && step->end.size == 0)
         add_delete(t, step->key);
 }
@@ -174,12 +177,14 @@ struct growth growth_of_entry(struct node *n, const struct entry *e)
     struct command c;
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
+    const struct record set = command_record_of(&c);
+
     if (c.op == COMMAND_TXN)
         add_steps(&t, txn_after_conditions(c.value));
     else if (c.op == COMMAND_SET_MANY)
         add_records(&t, c.value);
     else
-        add_put(&t, &(struct record){.key = c.key, .value = c.value, .ttl_ms = c.ttl_ms});
+        add_put(&t, &set);
     tdestroy(t.deleted, free);
     bytes_clear(&t.value);
     return t.growth;

@@ -357,7 +357,7 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
                     struct service_result *r);
 /* Reads and checks a backup like service_upload, and changes nothing. */
 void service_upload_dry_run(struct node *n, struct reader *backup, enum upload_auth auth, struct service_result *r);
-/* Returns the size above which a backup is rejected, which is -max-db-size. */
+/* Returns the size above which a backup cannot fit in -max-db-size, however well it compresses. */
 uint64_t service_upload_limit(struct node *n);
 
 /* ---- members ---- */

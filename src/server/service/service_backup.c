@@ -14,8 +14,11 @@
 #include "etcd_files/export.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
+#include "server/service/service_range.h"
 #include "store/backup_directory.h"
 #include "store/disk/dump_file.h"
+#include "store/disk/file.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
 #include "wire/old/old_lease.h"
@@ -89,13 +92,24 @@ static void count_progress(void *node, uint64_t added)
     atomic_fetch_add(&n->backup_bytes, added);
 }
 
+/* The backup of compressed values can be far larger than the store. A file that does not fit would
+ * first fill the disk, and make the member reject writes and drop its history. */
+static bool may_fit(struct node *n)
+{
+    const uint64_t available = dir_free(n->options.datadir);
+
+    if (available / COMPRESSION_RATIO_MAX > kv_store_used(n->kv))
+        return true;
+    return available >= service_range_size(n, view_of_text("")) + DUMP_FILE_RESERVE;
+}
+
 static void write_file(struct service_backup *b, enum backup_scope scope, struct service_result *r)
 {
     struct node *n = b->node;
     struct dump_id id = {};
     struct kv_stats stats = {};
     struct service_stamp now;
-    enum err err = dump_file_create_nameless(b->file);
+    enum err err = may_fit(n) ? dump_file_create_nameless(b->file) : ERR_NO_SPACE;
 
     service_stamp(n, &now);
     dump_file_observe(b->file, count_progress, n);

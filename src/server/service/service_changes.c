@@ -9,6 +9,7 @@
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
 #include "store/kv/history/kv_pages.h"
+#include "wire/compression.h"
 
 struct service_changes {
     struct long_read read;
@@ -16,7 +17,8 @@ struct service_changes {
     struct history_filter filter; /* of a search */
     raft_index first;             /* the least revision that it may give */
     struct kv_page *page;
-    enum err err; /* that has ended them; ERR_NOT_FOUND: all were given */
+    struct bytes value, previous; /* of the last change, if they had to be expanded */
+    enum err err;                 /* that has ended them; ERR_NOT_FOUND: all were given */
 };
 
 static struct history_position start_of(uint64_t revision)
@@ -102,6 +104,8 @@ void service_changes_open(struct node *n, const struct service_changes_query *qu
     struct service_changes *c = xcalloc(1, sizeof *c);
 
     c->query = query;
+    bytes_init(&c->value, BYTES_NO_LIMIT);
+    bytes_init(&c->previous, BYTES_NO_LIMIT);
     history_filter_init(&c->filter, &query->choice);
     if (long_read_await(&c->read, n, query->consistency, index_needed(query), r) && open_page(c, r))
         *out = c;
@@ -117,6 +121,10 @@ bool service_changes_next(struct service_changes *c, struct history_change *out)
         return false;
     /* The budget does not count the time that a slow client takes. */
     c->err = budget_has_ended(c->read.budget) ? ERR_TIMEOUT : kv_page_next(c->page, out);
+    if (c->err == 0) {
+        compression_expand(&out->record, &c->value);
+        compression_expand(&out->previous, &c->previous);
+    }
     return long_read_check(&c->read, c->err, view_of(NULL, 0), &ignored);
 }
 
@@ -145,6 +153,8 @@ bool service_changes_close(struct service_changes *c)
     kv_page_close(c->page);
     history_filter_clear(&c->filter);
     long_read_close(&c->read);
+    bytes_clear(&c->value);
+    bytes_clear(&c->previous);
     free(c);
     return !has_failed;
 }

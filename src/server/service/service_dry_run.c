@@ -40,25 +40,6 @@ bool service_dry_run_finds_space(struct node *n, struct cost cost, int64_t earli
 
 /* ---- quotas ---- */
 
-/* A scan that fails leaves the size too low, and the decision to the real run. */
-static uint64_t measure(struct node *n, struct view prefix)
-{
-    uint8_t end[COMMAND_KEY_MAX];
-    const struct service_range_query query = {.keys = {prefix, txn_prefix_end(prefix, end)}};
-    struct service_result result;
-    struct service_range *range = service_range_open(n, SERVICE_STALE, &query, &result);
-    struct record r;
-    uint64_t bytes = 0;
-
-    if (range == NULL)
-        return 0;
-    service_range_mark(range);
-    while (service_range_skim(range, &r, &result))
-        bytes += r.key.size + r.value.size;
-    service_range_close(range);
-    return bytes;
-}
-
 static bool may_be_filled(struct node *n, unsigned position, uint64_t added)
 {
     struct shared *s = node_lock(n);
@@ -77,7 +58,7 @@ static bool is_filled(struct dry_run *d, unsigned position)
     if (added <= 0 || !may_be_filled(d->node, position, (uint64_t)added))
         return false;
     if ((d->measured & quota_bit(position)) == 0)
-        d->bytes[position] = measure(d->node, quota_prefix(quota));
+        d->bytes[position] = service_range_size(d->node, quota_prefix(quota));
     d->measured |= quota_bit(position);
     return d->bytes[position] + (uint64_t)added >= quota->max_bytes;
 }

@@ -11,6 +11,7 @@
 #include "server/service/service_leases.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_store.h"
+#include "wire/compression.h"
 #include "wire/lock_key.h"
 
 struct found_lock {
@@ -176,10 +177,12 @@ static enum err find_locks_of_etcd(struct search *s)
 static bool add_holder_and_time(struct node *n, struct kv_read_txn *t, struct found_lock *lock)
 {
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
     struct record timed; /* the key, or its lease */
 
     if (kv_read_txn_get(t, bytes_view(&lock->key), &timed) != 0)
         return false;
+    compression_expand(&timed, &value);
     listed_bytes_set(&lock->shown.holder, timed.value);
     lock->shown.lease = timed.lease;
     if (timed.lease != 0) {

@@ -15,6 +15,7 @@
 #include "store/kv/kv_overlay.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
+#include "wire/txn.h"
 
 struct service_range {
     struct long_read read; /* closed if its transaction was kept for too long */
@@ -31,7 +32,8 @@ static bool open_keys(struct service_range *range, const struct service_range_qu
                                       .overlay = l->overlay,
                                       .descends = q->descends,
                                       .is_counted = q->is_counted,
-                                      .is_in_parts = q->is_in_parts};
+                                      .is_in_parts = q->is_in_parts,
+                                      .omits_values = q->omits_values};
 
     if (!long_read_resolve_as_of(l, q->at, r))
         return false;
@@ -167,10 +169,30 @@ void service_get_at(struct node *n, struct view key, struct service_as_of at, en
     service_range_close(range);
 }
 
+uint64_t service_range_size(struct node *n, struct view prefix)
+{
+    uint8_t end[COMMAND_KEY_MAX];
+    const struct service_range_query query = {.keys = {prefix, txn_prefix_end(prefix, end)}};
+    struct service_result result;
+    struct service_range *range = service_range_open(n, SERVICE_STALE, &query, &result);
+    struct record r;
+    uint64_t bytes = 0;
+
+    if (range == NULL)
+        return 0;
+    service_range_mark(range);
+    while (service_range_skim(range, &r, &result))
+        bytes += r.key.size + r.value.size;
+    service_range_close(range);
+    return bytes;
+}
+
 /* ---- between steps ---- */
 
 bool service_range_pause(struct service_range *range)
 {
+    if (range->keys != NULL)
+        kv_range_pause(range->keys);
     if (range->has_paused)
         return true;
     range->has_paused = true;

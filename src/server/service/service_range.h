@@ -34,6 +34,7 @@ struct service_range_query {
      * opened. `is_in_parts` makes the range use little memory. Set it if the range is one page of a
      * listing, or if the reader may pause. */
     bool descends, is_counted, is_in_parts;
+    bool omits_values; /* true to return empty values, which saves their expansion */
 };
 
 struct service_range;
@@ -77,5 +78,9 @@ bool service_range_pause(struct service_range *range);
 void service_range_tick(struct service_range *range);
 /* Begins the next part. Returns false if the range's revision can no longer be read. */
 bool service_range_resume(struct service_range *range, struct budget *budget);
+
+/* Returns the plain size of the keys and values under a prefix, by a stale scan. It is an estimate:
+ * a scan that fails leaves it too low. */
+uint64_t service_range_size(struct node *n, struct view prefix);
 
 #endif

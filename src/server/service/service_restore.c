@@ -17,6 +17,7 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
@@ -29,6 +30,7 @@
 #include "store/disk/dump_file.h"
 #include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
+#include "wire/compression.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
 
@@ -50,11 +52,12 @@ struct upload {
     raft_index begin; /* the entry that began the restore */
     uint64_t count;   /* records proposed before the current part */
     struct bytes part;
+    size_t expanded; /* the plain size of the compressed values in `part` */
 };
 
 uint64_t service_upload_limit(struct node *n)
 {
-    return n->options.max_db_size;
+    return n->options.max_db_size * COMPRESSION_RATIO_MAX;
 }
 
 /* Begins an upload if this member may; no other one can begin until it ends. */
@@ -92,10 +95,17 @@ static void count_record(struct upload *u, const struct record *r)
         u->indexed += r->key.size + INDEX_BYTES;
 }
 
+static bool exceeds_quota(const struct upload *u)
+{
+    return dump_file_size(u->file) > u->node->options.max_db_size;
+}
+
 /* Writes the file. r->stamp has the index that this member has applied. */
 static bool receive(struct upload *u, struct reader *in, struct service_result *r)
 {
-    struct dump_header header = {.position = {FILE_REVISION, 1}, .metadata.format = FORMAT_HISTORY};
+    const unsigned format = atomic_load(&u->node->shared.envelopes.compresses) ? FORMAT_COMPRESSED : FORMAT_HISTORY;
+    struct dump_header header = {.position = {FILE_REVISION, 1}, .metadata.format = format};
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
     struct dump_encoder e;
     struct record record;
     enum err err = dump_file_create_nameless(u->file);
@@ -106,12 +116,14 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
         reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
     if (in->err == 0 && in->header.position.index > MAX(METADATA_INDEX_ABOVE_MAX, r->stamp.index))
         reader_fail(in, ERR_FORMAT, "its index is above 2^52, which leaves too few revisions after it");
-    while (err == 0 && next_record(in, &record)) {
+    while (err == 0 && !exceeds_quota(u) && next_record(in, &record)) {
         count_record(u, &record);
         record.revision = FILE_REVISION;
         record.started_ms = 0;
         record.created = MIN(record.created, FILE_REVISION);
         record.version = MIN(record.version, RECORD_VERSION_MAX);
+        if (e.may_be_compressed)
+            compression_compress(&record, &value);
         dump_encode_record(&e, &record);
         if (u->part.size >= DUMP_FILE_PIECE) {
             uint64_t began = clock_now_ms();
@@ -124,6 +136,11 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     dump_encode_end(&e);
     if (in->err != 0) {
         r->code = SERVICE_INVALID;
+        return false;
+    }
+    if (exceeds_quota(u)) {
+        r->code = SERVICE_NO_SPACE;
+        snprintf(r->text, sizeof r->text, "%s", advice("the backup does not fit in -max-db-size; nothing was changed"));
         return false;
     }
     if (err == 0)
@@ -271,6 +288,7 @@ static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
         return false;
     u->count = count;
     bytes_reset(&u->part);
+    u->expanded = 0;
     return true;
 }
 
@@ -290,6 +308,7 @@ static void append_to_part(struct upload *u, struct record record)
     if (record.is_lease)
         record.created = 0; /* no client sees it */
     command_part_append_whole(&u->part, &record);
+    u->expanded += record.plain_size;
 }
 
 /* The end is proposed only if the file's checksum shows that the disk gave back what it got. */
@@ -299,8 +318,10 @@ static void put_all(struct upload *u, struct service_result *r)
     bool good = dump_read_header(in) && put_entry(u, COMMAND_RESTORE_BEGIN, r);
     struct record record;
 
-    while (good && next_record(in, &record)) {
-        if (u->part.size + COMMAND_PART_OVERHEAD_MAX + record.key.size + record.value.size > RESTORE_PART_BYTES)
+    while (good && reader_next_stored(in, &record)) {
+        const size_t size = COMMAND_PART_OVERHEAD_MAX + record.key.size + record_plain_size(&record);
+
+        if (u->part.size + u->expanded + size > RESTORE_PART_BYTES)
             good = put_part(u, in->count - 1, r);
         append_to_part(u, record);
         atomic_store(&u->node->restore_percent, (unsigned)(100 * in->offset / in->size));

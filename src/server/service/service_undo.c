@@ -19,6 +19,7 @@
 #include "server/state/space.h"
 #include "store/kv/history/kv_history.h"
 #include "store/kv/kv_cost.h"
+#include "wire/compression.h"
 
 /* ---- the plan ---- */
 
@@ -80,7 +81,8 @@ struct visit {
 
 static struct record with_key(const struct record *r, struct view key)
 {
-    return record_exists(r) ? (struct record){.key = key, .value = r->value} : (struct record){};
+    return record_exists(r) ? (struct record){.key = key, .value = r->value, .plain_size = r->plain_size}
+                            : (struct record){};
 }
 
 static void count_growth(struct visit *v, const struct undone_key *key)
@@ -88,6 +90,16 @@ static void count_growth(struct visit *v, const struct undone_key *key)
     const struct record before = with_key(&key->now, key->key), after = with_key(&key->then, key->key);
 
     growth_add(&v->growth, v->quota_list, &before, &after);
+}
+
+static void visit_expanded(const struct visit *v, enum undo_action action, struct undone_key key)
+{
+    bytes_auto_t then = {.limit = BYTES_NO_LIMIT};
+    bytes_auto_t now = {.limit = BYTES_NO_LIMIT};
+
+    compression_expand(&key.then, &then);
+    compression_expand(&key.now, &now);
+    v->of_caller(v->context, action, &key);
 }
 
 static void count_and_visit(void *context, enum undo_action action, const struct undone_key *key)
@@ -101,7 +113,7 @@ static void count_and_visit(void *context, enum undo_action action, const struct
     if (action == UNDO_DELETE)
         kv_copies_add_delete(v->copies, key->key);
     if (v->of_caller != NULL)
-        v->of_caller(v->context, action, key);
+        visit_expanded(v, action, *key);
 }
 
 static bool find_rows(struct long_read *l, enum undo_ttls ttls, undo_visitor *visit, void *context,

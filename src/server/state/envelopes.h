@@ -6,6 +6,7 @@
 #ifndef SERVER_STATE_ENVELOPES_H
 #define SERVER_STATE_ENVELOPES_H
 
+#include <stdatomic.h>
 #include <stdint.h>
 
 #include "wire/command.h"
@@ -15,11 +16,12 @@ struct envelopes {
     /* Reads the wall clock, in ms since 1970. It is set before a second thread starts. */
     uint64_t (*wall_ms)(const void *clock);
     const void *clock;
+    atomic_bool compresses; /* true once the upgrade to FORMAT_COMPRESSED has been applied */
 };
 
-/* Encodes the command `c` as a log entry, with the current time in its envelope. The caller sets
- * the user and client, if any, in c->envelope.origin. shared_propose corrects the time if a
- * majority disagrees with this member's clock (clocks.h). */
+/* Encodes the command `c` as a log entry, with its values compressed, and with the current time in
+ * its envelope. The caller sets the user and client, if any, in c->envelope.origin. shared_propose
+ * corrects the time if a majority disagrees with this member's clock (clocks.h). */
 struct entry *envelopes_entry(const struct envelopes *e, const struct command *c);
 
 #endif

@@ -29,7 +29,7 @@ static const char *way_back(const struct shared *s)
 {
     if (!format_upgrade_has_old_store(s))
         return "remove this member, and add it again afterwards";
-    return "restart this member with its previous release";
+    return "restart this member with its previous release, and upgrade to 0.9.0 and store format 8 first";
 }
 
 /* An earlier release offers the versions of the protocol that go with its store's format. If this
@@ -44,7 +44,7 @@ bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h)
     if (h->cluster != s->self.cluster)
         return false; /* it is refused for that */
     if (conditions_raise(&s->conditions, CONDITION_CLUSTER_TOO_OLD,
-                         "member %s runs a release before 0.9.0, so this member "
+                         "member %s runs an earlier release on a store format before 8, so this member "
                          "waits and leaves its data unchanged; start all members with this version, or %s",
                          h->name, way_back(s)))
         log_error("%s", s->conditions.messages[CONDITION_CLUSTER_TOO_OLD].text);
@@ -164,6 +164,7 @@ void format_upgrade_proposed(struct shared *s, unsigned format)
 void format_upgrade_record_format(struct shared *s, unsigned format)
 {
     s->format_upgrade.format = MAX(s->format_upgrade.format, format);
+    atomic_store(&s->envelopes.compresses, s->format_upgrade.format >= FORMAT_COMPRESSED);
     if (format_upgrade_is_within_window(s))
         conditions_clear(&s->conditions, CONDITION_CLUSTER_TOO_OLD);
 }

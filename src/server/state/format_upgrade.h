@@ -18,7 +18,7 @@
 #include "raft/raft.h"
 #include "wire/metadata.h"
 
-#define FORMAT_WINDOW_MIN FORMAT_PACKED /* the oldest on which the previous release serves */
+#define FORMAT_WINDOW_MIN FORMAT_QUEUED /* the newest format of the previous release */
 
 struct hello;
 struct shared;

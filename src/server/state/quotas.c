@@ -96,13 +96,13 @@ static void lose_track(struct quotas *q, quota_set lost)
 
 static uint64_t growth_of(const struct key_change *change)
 {
-    const uint64_t size = change->record.value.size;
+    const uint64_t size = record_plain_size(&change->record);
 
     if (change->kind != KEY_SET)
         return 0;
     if (!record_exists(&change->previous))
         return change->record.key.size + size;
-    return size - MIN(size, change->previous.value.size);
+    return size - MIN(size, record_plain_size(&change->previous));
 }
 
 static void add_change(struct quotas *q, const struct key_change *change)

@@ -202,7 +202,7 @@ static enum err search(struct expirer_job *j)
         struct record r = {};
 
         err = find_next(j, t, &r);
-        r.value.size = 0;
+        record_omit_value(&r);
         if (err == 0)
             record_append(&j->found, &r);
         if (r.key.size > 0 && (err == 0 || err == ERR_CORRUPT)) {

@@ -20,7 +20,7 @@ enum scrubber_step {
 };
 
 /* The parts of a pass, in their order. */
-enum scrubber_part { PART_PAGES, PART_KEYS, PART_LEASES, PART_USERS, PART_HISTORY };
+enum scrubber_part { PART_PAGES, PART_KEYS, PART_LEASES, PART_USERS, PART_VALUES, PART_HISTORY };
 
 struct scrubber_job {
     struct task_context c;
@@ -28,7 +28,8 @@ struct scrubber_job {
     raft_time began;
     char reason[KV_REASON_MAX];
     enum scrubber_part part;
-    struct bytes after; /* the last key or lease that was verified */
+    struct bytes after;  /* the last key or lease that was verified */
+    uint64_t last_value; /* the number of the last large value that was verified */
     struct kv_page_pass pages;
     struct kv_history_pass history;
     unsigned looked;
@@ -79,6 +80,8 @@ static enum err scrub_part(struct scrubber_job *j, unsigned *looked)
         return kv_store_scrub_leases(j->c.kv, &j->after, SCRUB_RECORDS, looked);
     case PART_USERS:
         return kv_store_scrub_auth(j->c.kv, looked);
+    case PART_VALUES:
+        return kv_store_scrub_values(j->c.kv, &j->last_value, SCRUB_RECORDS);
     case PART_HISTORY:
         break;
     }
@@ -132,6 +135,9 @@ static void report_corruption(struct shared *s, const struct scrubber_job *j)
     case PART_USERS:
         integrity_found_user_corruption(s);
         break;
+    case PART_VALUES:
+        integrity_quarantine(s, "the table of large values does not match the keys and the history");
+        break;
     case PART_HISTORY:
         integrity_found_history_corruption(s, j->history.corrupt);
         break;
@@ -142,6 +148,7 @@ static void begin_pass(struct scrubber_job *j)
 {
     bytes_reset(&j->after);
     j->part = PART_PAGES;
+    j->last_value = 0;
     j->pages = (struct kv_page_pass){};
     j->history = (struct kv_history_pass){};
 }

@@ -22,7 +22,7 @@ static enum err apply_one(struct kv_applying *a, const struct command *c)
         return 0;
     if (c->op == COMMAND_DELETE)
         return kv_applying_erase(a, c->key, &old);
-    return kv_applying_set(a, &old, (struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
+    return kv_applying_set(a, &old, command_record_of(c));
 }
 
 /* The record gets a new hash, so corruption of it must be found before. */

@@ -21,6 +21,8 @@
 #define EVERYWHERE        (UINT64_C(1) << 40) /* places: more than a table has pages */
 #define AFTER_LAST_LEAF   UINTPTR_MAX
 #define PAGE_NUMBER_BYTES 8u
+#define HEAD_BYTES        (RECORD_PREFIX + RECORD_HEAD + RECORD_EXTENSION_SIZE)
+#define RETIRED_BYTES     96u /* for listing a large value as retired, in half-empty pages */
 
 /* The records that a run of puts to adjacent keys has replaced in its current leaf. */
 struct replaced_rows {
@@ -44,7 +46,7 @@ struct kv_copies {
     uint64_t lease; /* of that place */
 
     struct {
-        uint64_t records, index, tails, leases;
+        uint64_t records, index, tails, leases, values;
     } places;
     struct {
         uint64_t count; /* they are among places.records */
@@ -119,8 +121,10 @@ static size_t add_old_record(struct kv_copies *c)
 
     if (read_old_record(c, &old) && record_expires(&old))
         add_index_place(c, old.lease);
-    c->freed += c->keys.at.key.size + sizeof(struct kv_head) + old.value.size;
-    return sizeof(struct kv_head) + old.value.size;
+    if (old.value.size > LARGE_VALUE_BYTES)
+        c->places.values++;
+    c->freed += c->keys.at.key.size + HEAD_BYTES + old.value.size;
+    return HEAD_BYTES + old.value.size;
 }
 
 /* A short key at the cursor is a view of its leaf. */
@@ -278,6 +282,7 @@ static void add_range(struct kv_copies *c, const struct txn_step *range)
     c->places.tails = EVERYWHERE;
     c->cancelled = c->txn->state.queue.end - c->txn->state.queue.begin;
     c->freed = kv_store_used(c->txn->store);
+    c->places.values = EVERYWHERE;
 }
 
 /* The rows in the index are adjacent, but the keys are not. */
@@ -298,6 +303,7 @@ static void add_keys_of_lease(struct kv_copies *c, uint64_t lease)
     c->places.tails = EVERYWHERE;
     c->cancelled = c->txn->state.queue.end - c->txn->state.queue.begin;
     c->freed = kv_store_used(c->txn->store);
+    c->places.values = EVERYWHERE;
 }
 
 static void add_step(struct kv_copies *c, const struct txn_step *step)
@@ -370,20 +376,30 @@ static void choose_smaller_estimate(struct kv_copies *c)
     c->replaced_leaves.bytes = 0;
 }
 
+static uint64_t retired_values(const struct kv_copies *c)
+{
+    uint64_t all = 0;
+
+    if (c->places.values == 0 || c->txn->state.values.last_id == 0)
+        return 0;
+    (void)env_count(c->txn->store->env, c->txn->reader->txn, VALUES, &all);
+    return MIN(c->places.values, all);
+}
+
 uint64_t kv_copies_finish(struct kv_copies *c)
 {
     choose_smaller_estimate(c);
 
     const unsigned live = c->txn->table;
     const uint64_t used = kv_store_used(c->txn->store);
-    const uint64_t pages = pages_of_places(c, live, c->places.records) +
-                           pages_of_places(c, TAILS + live, c->places.tails) +
-                           pages_of_places(c, LEASES + live, c->places.index) +
-                           pages_of_places(c, TAILS + LEASES + live, c->places.tails) +
-                           pages_of_places(c, LEASE_RECORDS + live, c->places.leases);
+    const uint64_t pages =
+        pages_of_places(c, live, c->places.records) + pages_of_places(c, TAILS + live, c->places.tails) +
+        pages_of_places(c, LEASES + live, c->places.index) +
+        pages_of_places(c, TAILS + LEASES + live, c->places.tails) +
+        pages_of_places(c, LEASE_RECORDS + live, c->places.leases) + pages_of_places(c, VALUES, c->places.values);
     const uint64_t free_list = MIN(c->freed, used) / page_size(c) * PAGE_NUMBER_BYTES;
-    const uint64_t bytes =
-        pages * page_size(c) + c->replaced_leaves.bytes + MIN(c->rewritten, used) + c->cancelled + free_list;
+    const uint64_t bytes = pages * page_size(c) + c->replaced_leaves.bytes + MIN(c->rewritten, used) + c->cancelled +
+                           free_list + retired_values(c) * RETIRED_BYTES;
 
     kv_cursors_close(&c->cursors);
     queue_cursor_close(&c->keys);

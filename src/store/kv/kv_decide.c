@@ -35,7 +35,7 @@ static enum err find(void *context, struct view key, unsigned flags, struct reco
     bytes_reset(&d->value);
     if (is_lease)
         return kv_store_get_lease(d->store, key, &d->value, out, &ignored);
-    return kv_store_get(d->store, key, &d->value, out, &ignored);
+    return kv_store_get_stored(d->store, key, &d->value, out, &ignored);
 }
 
 /* Whether the recent changes can show what such a command does. */

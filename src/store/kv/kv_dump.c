@@ -14,6 +14,7 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 #include "store/kv/queue/queue_items.h"
+#include "wire/compression.h"
 
 void kv_dump_pause(uint64_t began, const atomic_bool *cancel)
 {
@@ -34,7 +35,10 @@ struct dumping {
     /* The applier's progress counter (kv_store_steps) after the previous piece of the dump. If the
      * counter has changed since, writes are being applied. */
     uint64_t steps;
-    int pauses_left; /* the pieces until the pauses stop, unless another write is applied */
+    int pauses_left;    /* the pieces until the pauses stop, unless another write is applied */
+    struct bytes value; /* of the last record that a backup has expanded */
+    /* The hashes of the expanded records minus those of their stored forms. */
+    uint64_t hash_excess;
 };
 
 /* The pauses protect the latency of writes. While none are applied, they would only triple the
@@ -91,6 +95,20 @@ static enum err next_record(struct kv_read_txn *t, struct record *r)
     return err == ERR_NOT_FOUND ? kv_read_txn_next_lease(t, view_of(NULL, 0), r) : err;
 }
 
+static void encode_record(struct dumping *d, const struct record *stored)
+{
+    const uint64_t hash_before = d->encoder.hash;
+    struct record plain = *stored;
+
+    if (d->encoder.may_be_compressed || !record_is_compressed(stored)) {
+        dump_encode_record(&d->encoder, stored);
+        return;
+    }
+    compression_expand(&plain, &d->value);
+    dump_encode_record(&d->encoder, &plain);
+    d->hash_excess += d->encoder.hash - hash_before - content_record_hash(stored);
+}
+
 static enum err write_records(struct dumping *d, struct kv_read_txn *t)
 {
     struct record record = {};
@@ -102,7 +120,7 @@ static enum err write_records(struct dumping *d, struct kv_read_txn *t)
             return 0;
         if (err != 0)
             return err;
-        dump_encode_record(&d->encoder, &record);
+        encode_record(d, &record);
         err = write_full_piece(d);
     }
     return err;
@@ -128,8 +146,12 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
     struct kv_read_txn *t = NULL;
     struct kv_position p = {};
     struct dump_header *h = NULL;
-    struct dumping d = {
-        .file = file, .cancel = cancel, .piece_began = clock_now_ms(), .store = s, .steps = kv_store_steps(s)};
+    struct dumping d = {.file = file,
+                        .cancel = cancel,
+                        .piece_began = clock_now_ms(),
+                        .store = s,
+                        .steps = kv_store_steps(s),
+                        .value.limit = BYTES_NO_LIMIT};
     uint64_t sum = 0;
     enum err err = kv_read_txn_open(s, &t);
 
@@ -156,7 +178,7 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
     if (err == 0)
         err = write_records(&d, t);
     /* A store whose content does not match its hash is not given to other members. */
-    if (err == 0 && d.encoder.hash + content_metadata_hash(&p.metadata) != p.hash)
+    if (err == 0 && d.encoder.hash - d.hash_excess + content_metadata_hash(&p.metadata) != p.hash)
         err = ERR_CORRUPT;
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
     if (err == 0 && h->restoring != 0) {
@@ -171,6 +193,7 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
         kv_cursors_close(&staged.cursors);
     }
     kv_read_txn_close(t);
+    bytes_clear(&d.value);
     sum = dump_encode_end(&d.encoder);
     if (err == 0)
         err = dump_file_append(file, &piece, cancel);
@@ -185,6 +208,34 @@ enum err kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope
 {
     return dump_to(s, cluster, file, cancel, scope == BACKUP_WITH_USERS ? DUMP_OF_KEYS_AND_USERS : DUMP_OF_KEYS, auth,
                    out);
+}
+
+enum err kv_store_hash_as_backup(struct kv_store *s, const atomic_bool *cancel, uint64_t *out)
+{
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
+    struct kv_read_txn *t = NULL;
+    struct kv_position p = {};
+    struct record r = {};
+    enum err err = kv_read_txn_open(s, &t);
+
+    if (err == 0)
+        err = kv_read_position(s, t->reader->txn, &p);
+    if (err == 0)
+        err = kv_read_txn_seek(t, view_of(NULL, 0), false);
+
+    uint64_t hash = content_config_hash(p.config_index, &p.members);
+    while (err == 0) {
+        err = atomic_load(cancel) ? ERR_STOPPED : next_record(t, &r);
+        if (err != 0)
+            break;
+        compression_expand(&r, &value);
+        hash += content_record_hash(&r);
+    }
+    kv_read_txn_close(t);
+    if (err != ERR_NOT_FOUND)
+        return err;
+    *out = hash;
+    return 0;
 }
 
 /* A file that turns out not to fit would first fill the disk, and make the member reject writes and
@@ -262,11 +313,12 @@ struct loading {
     struct env *fresh;            /* the shadow environment being filled */
     struct kv_state state;
     struct kv_usage usage; /* once all is loaded */
+    bool is_backup;
 };
 
-static enum err load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial,
-                            const struct record *r)
+static enum err load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, struct record *r)
 {
+    const struct kv_values values = {.env = l->fresh, .txn = live->records.table.txn, .state = &l->state.values};
     const struct kv_leases leases = {.env = l->fresh,
                                      .txn = live->records.table.txn,
                                      .table = r->staged ? TABLE_2 : TABLE_1,
@@ -277,7 +329,13 @@ static enum err load_record(struct loading *l, struct kv_cursors *live, struct k
         l->state.restoring.count++;
     if (r->is_lease)
         return kv_leases_append(&leases, r, sum);
-    return kv_record_append(r->staged ? partial : live, r, sum);
+    if (r->staged)
+        return kv_record_append(partial, r, sum);
+    if (l->as->metadata.format >= FORMAT_COMPRESSED)
+        kv_values_assign(values.state, r);
+
+    const enum err err = r->value_id != 0 ? kv_values_put(&values, r) : 0;
+    return err == 0 ? kv_record_append(live, r, sum) : err;
 }
 
 /* Loads the rows of the history up to the offset `end` of the file. A store that is made from a
@@ -313,11 +371,25 @@ static enum err load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
     return err == 0 ? l->r->err : err;
 }
 
+/* A snapshot must keep the stored form of its values. Those of a user's file are compressed
+ * anew. */
+static bool read_record(const struct loading *l, struct bytes *buffer, struct record *out)
+{
+    if (!l->is_backup)
+        return reader_next_stored(l->r, out);
+    if (!reader_next(l->r, out))
+        return false;
+    if (l->as->metadata.format >= FORMAT_COMPRESSED)
+        compression_compress(out, buffer);
+    return true;
+}
+
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
  * writes position and members. TABLE_1 becomes the live table. */
 static enum err load_piece(struct loading *l)
 {
     uint64_t end = l->r->offset + DUMP_FILE_PIECE;
+    bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
     struct record record;
     struct kv_cursors live, partial;
     MDB_txn *txn;
@@ -334,7 +406,7 @@ static enum err load_piece(struct loading *l)
     if (err == 0)
         err = load_auth(l, txn, end);
     while (err == 0 && !l->r->ended && l->r->offset < end) {
-        if (reader_next(l->r, &record))
+        if (read_record(l, &value, &record))
             err = load_record(l, &live, &partial, &record);
         else
             err = l->r->err;
@@ -343,7 +415,7 @@ static enum err load_piece(struct loading *l)
     kv_cursors_close(&partial);
     if (err == 0 && l->r->ended)
         err = put_installed(l->store, txn, l->as, &l->state);
-    l->usage = kv_usage_of(l->fresh, txn, &l->state.queue);
+    l->usage = kv_usage_of(l->fresh, txn, &l->state);
     return env_write_end(l->fresh, txn, err);
 }
 
@@ -452,7 +524,7 @@ enum err kv_store_restore(struct kv_store *s, struct reader *backup, const struc
         reader_fail(backup, ERR_FORMAT, DUMP_NO_BACKUP);
     if (backup->err != 0)
         return backup->err;
-    return replace(&(struct loading){.store = s, .r = backup, .as = as});
+    return replace(&(struct loading){.store = s, .r = backup, .as = as, .is_backup = true});
 }
 
 struct moving {

@@ -8,6 +8,7 @@
 #include "store/kv/kv_recent.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/kv_tables.h"
+#include "store/kv/kv_values.h"
 #include "store/kv/limits.h"
 #include "store/kv/queue/adjacency.h"
 #include "store/kv/queue/queue_cursor.h"
@@ -27,12 +28,18 @@ enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, H
 enum { AUTH_RECORDS = LEASE_RECORDS + 2 };
 /* The update queue, from format 7 on (queue/queue.h). */
 enum { QUEUE = AUTH_RECORDS + 1 };
+/* The large values, from format 9 on (kv_values.h). */
+enum { VALUES = QUEUE + 1, RETIRED_VALUES };
 /* The options for opening the store with env_open, except for the sizes. */
 extern const struct env_options kv_env_options;
 
 #define INDEX_SIZE 8u
 /* The size of the header that precedes each stored value: u64 revision, u64 hash (kv_record.c). */
 #define RECORD_HEAD 16u
+/* What a record with a compressed or large value has before that header, and what it has in the
+ * place of a large value. */
+#define RECORD_PREFIX    8u
+#define RECORD_REFERENCE 20u
 
 /* The state of a restore, which replaces the store through commands in the log (kv_restore.c). */
 struct kv_restoring {
@@ -55,6 +62,7 @@ struct kv_state {
      * (kv_rows.c). */
     uint64_t stream_end;
     struct queue_extent queue;
+    struct kv_values_state values;
 };
 
 static inline uint64_t kv_state_hash(const struct kv_state *state)
@@ -153,13 +161,14 @@ struct kv_store {
         struct kv_base base; /* of the key that the last lookup found */
         uint64_t bytes;      /* the size of the records that were set */
         uint64_t changes;    /* records that were set or deleted */
+        uint64_t retired;    /* large values that were replaced */
         bool is_disk_tight;  /* true if kv_spare_disk was 0 when the transaction began */
         struct queue queue;
         struct queue_cursor keys; /* at the key of the last lookup */
         bool is_index_pinned;     /* true if readers keep too many versions of the index */
         uint64_t queue_limit;     /* the length at which the queue is full */
         uint64_t offered_weight;  /* of the writes for the queue, even if it was full */
-        uint64_t direct_weight;   /* of the other writes of keys */
+        uint64_t direct_weight;   /* of the other writes, including leases */
         struct adjacency adjacency;
         struct kv_merge merge;
         uint64_t merged_bytes; /* of the pages that the merge has written, approximately */
@@ -245,6 +254,17 @@ static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
                               .format = t->state.metadata.format};
 }
 
+static inline struct kv_values kv_open_values(struct kv_store *s)
+{
+    return (struct kv_values){.env = s->env, .txn = s->open.txn, .state = &s->open.state.values};
+}
+
+static inline struct kv_values kv_read_values(struct kv_read_txn *t)
+{
+    return (struct kv_values){
+        .env = t->store->env, .txn = t->reader->txn, .reader = t->reader, .state = &t->state.values};
+}
+
 /* ---- kv_record.c ---- */
 
 /* Opens cursors for TABLE_1 or TABLE_2. They must be closed before the transaction ends. */
@@ -259,19 +279,27 @@ enum err kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t
 enum err kv_record_delete(struct key_cursor *records, struct view key);
 /* Writes a record under the LMDB key `key` with env_put, and adds its hash to *sum. */
 int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
-/* The header of a stored value, which precedes the client's bytes. */
+/* A record as it is stored, except for its key: `bytes`, followed by `value`. If the record refers
+ * to a large value, `value` is empty. */
 struct kv_head {
-    uint8_t bytes[RECORD_HEAD + RECORD_EXTENSION_SIZE];
+    uint8_t bytes[RECORD_PREFIX + RECORD_HEAD + RECORD_EXTENSION_SIZE + RECORD_REFERENCE];
     size_t size;
+    struct view value;
 };
 void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out);
-/* Decodes a record, and sets *hash to its stored hash without verifying it. Returns ERR_CORRUPT if
+/* Decodes a record, and sets *hash to its stored hash without verifying it. Of a large value it
+ * knows only the size, and a number that has been verified (kv_values_load). Returns ERR_CORRUPT if
  * the data is too short. */
 enum err kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
-/* Verifies a record from kv_record_head against its hash. Returns 0 or ERR_CORRUPT. */
+/* Verifies a record from kv_record_head against its hash, except for a large value that has not
+ * been loaded. Returns 0 or ERR_CORRUPT. */
 enum err kv_record_verify(const struct record *r, uint64_t hash);
 /* Decodes and verifies a record, with kv_record_head and kv_record_verify. */
 enum err kv_record_split(struct view key, const MDB_val *data, struct record *out);
+/* Works like kv_record_split, but also loads and verifies a large value. */
+enum err kv_record_read(const struct kv_values *v, struct view key, const MDB_val *data, struct record *out);
+/* The kv_values_owner_test for a struct key_table. No record with a large value is ever queued. */
+kv_values_owner_test kv_record_owns_value;
 /* Searches the lease index for the first key at or after `from` that is attached to `lease`. A
  * `lease` of 0 selects the keys that have their own TTL. *key is valid until the next use of the
  * index. */
@@ -298,8 +326,9 @@ bool kv_queue_is_too_long(const struct kv_store *s);
 uint64_t kv_queue_held_bytes(const struct kv_store *s);
 /* Sets up s->open.queue for a transaction that has just begun. */
 void kv_queue_begin(struct kv_store *s);
-/* Writes the key that was found last to the queue or the table, and adds its hash to the sum. */
-enum err kv_queue_write(struct kv_store *s, const struct key_change *change);
+/* Writes the key that was found last to the queue or the table, and adds its hash to the sum. Sets
+ * *offered_weight to the weight of the write, or to 0 if it was not meant for the queue. */
+enum err kv_queue_write(struct kv_store *s, const struct key_change *change, uint64_t *offered_weight);
 
 /* ---- kv_merge.c ---- */
 
@@ -376,11 +405,12 @@ enum err kv_apply_restore(struct kv_store *s, const struct command *c, raft_inde
 /* ---- kv_space.c ---- */
 
 /* The bytes of the LMDB pages in use, for the table's data, the history and the update queue.
- * Queued creations count as data, and the rows of queued deletions as part of the queue. */
+ * Retired values count as history. Queued creations count as data, and the rows of queued deletions
+ * as part of the queue. */
 struct kv_usage {
     uint64_t data, history, queue;
 };
-struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct queue_extent *extent);
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct kv_state *state);
 /* These functions record the usage of the open transaction, and the usage after a commit. Only the
  * applier may call them. */
 void kv_update_used(struct kv_store *s, struct kv_usage usage);

@@ -212,14 +212,22 @@ enum err kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned
 }
 
 /* ERR_NOT_FOUND: the pass is over. */
-static enum err scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, struct bytes *buffer)
+static enum err scrub_row(struct kv_read_txn *t, struct kv_history_pass *pass, struct bytes *buffer)
 {
+    const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
+    const struct kv_values values = kv_read_values(t);
     struct history_row row;
     struct record old;
     enum err err = pass->next.revision <= pass->last ? kv_rows_take(rows, &pass->next, &row) : ERR_NOT_FOUND;
 
     bytes_reset(buffer);
-    return err == 0 ? kv_rows_old(rows, row.key, row.old, buffer, &old) : err;
+    if (err == 0)
+        err = kv_rows_old(rows, row.key, row.old, buffer, &old);
+    env_work_begin(values.env);
+    if (err == 0)
+        err = kv_values_check_retired(&values, &old, row.position.revision);
+    env_work_end(values.env);
+    return err;
 }
 
 enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
@@ -240,7 +248,7 @@ enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass
     if (!metadata_has_history(&t->state.metadata))
         err = ERR_NOT_FOUND;
     while (err == 0 && *checked < max && size < bytes) {
-        err = scrub_row(&kv_read_txn_tables(t, NULL)->rows, pass, &buffer);
+        err = scrub_row(t, pass, &buffer);
         size += buffer.size;
         if (err != ERR_NOT_FOUND)
             (*checked)++;
@@ -249,6 +257,22 @@ enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass
         pass->corrupt = pass->next.revision;
         pass->next = (struct history_position){pass->corrupt + 1, 0};
     }
+    kv_read_txn_close(t);
+    return err;
+}
+
+enum err kv_store_scrub_values(struct kv_store *s, uint64_t *after, unsigned max)
+{
+    struct kv_read_txn *t = NULL;
+    enum err err = kv_read_txn_open(s, &t);
+
+    if (err != 0)
+        return err;
+    const struct kv_values values = kv_read_values(t);
+
+    env_work_begin(s->env);
+    err = kv_values_check(&values, kv_record_owns_value, &t->cursors.records.table, after, max);
+    env_work_end(s->env);
     kv_read_txn_close(t);
     return err;
 }

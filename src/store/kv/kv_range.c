@@ -10,6 +10,7 @@
 #include "store/kv/kv_count.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
+#include "wire/compression.h"
 
 struct kv_range {
     struct kv_bookmarks *bookmarks; /* NULL: it takes and leaves none */
@@ -20,7 +21,8 @@ struct kv_range {
     struct kv_past *cursor;    /* NULL only while it opens */
     struct kv_version version; /* that the cursor has read last */
     uint64_t count, given;
-    bool has_ended; /* the cursor has been at the end of the range */
+    bool has_ended;     /* the cursor has been at the end of the range */
+    struct bytes value; /* of the last record, if it had to be expanded */
 
     bool is_marked;
     struct bytes marked_edge;
@@ -152,6 +154,7 @@ enum err kv_range_open(struct kv_read_txn *t, struct budget *budget, const struc
     CHECK(r->base == query->revision || query->overlay != NULL);
     bytes_init(&r->bounds, BYTES_NO_LIMIT);
     bytes_init(&r->marked_edge, BYTES_NO_LIMIT);
+    bytes_init(&r->value, BYTES_NO_LIMIT);
     r->query = *query;
     r->query.keys = key_span_copy(query->keys, &r->bounds);
     if (uses_bookmarks(query, metadata->store_revision)) {
@@ -188,11 +191,15 @@ enum err kv_range_next(struct kv_range *r, struct record *out)
 {
     const enum err err = kv_past_next(r->cursor, out);
 
-    if (err == 0)
-        r->given++;
     if (err == ERR_NOT_FOUND)
         r->has_ended = true;
-    return err;
+    if (err != 0)
+        return err;
+    r->given++;
+    if (r->query.omits_values)
+        record_omit_value(out);
+    compression_expand(out, &r->value);
+    return 0;
 }
 
 void kv_range_seek(struct kv_range *r, struct view key)
@@ -215,7 +222,18 @@ void kv_range_mark(struct kv_range *r)
 enum err kv_range_skim(struct kv_range *r, struct record *out)
 {
     CHECK(r->is_marked);
-    return kv_past_skim(r->cursor, out);
+    const enum err err = kv_past_skim(r->cursor, out);
+
+    if (err != 0)
+        return err;
+    out->value = view_of(NULL, r->query.omits_values ? 0 : record_plain_size(out));
+    out->plain_size = 0;
+    return 0;
+}
+
+void kv_range_pause(struct kv_range *r)
+{
+    bytes_trim(&r->value, KV_PAST_BUFFER_KEPT_BYTES);
 }
 
 void kv_range_return(struct kv_range *r)
@@ -258,5 +276,6 @@ void kv_range_close(struct kv_range *r)
     kv_past_close(r->cursor);
     bytes_clear(&r->bounds);
     bytes_clear(&r->marked_edge);
+    bytes_clear(&r->value);
     free(r);
 }

@@ -34,6 +34,7 @@ struct kv_range_query {
     /* True if the range is one page of a listing, or if its reader may pause to wait for a client.
      * The range then uses little memory, and uses bookmarks. */
     bool is_in_parts;
+    bool omits_values; /* true to return empty values, which saves their expansion */
 };
 
 struct kv_range;
@@ -41,7 +42,7 @@ enum err kv_range_open(struct kv_read_txn *t, struct budget *budget, const struc
                        struct kv_range **out);
 /* Returns the total number of keys in a range that was opened with is_counted. */
 uint64_t kv_range_count(const struct kv_range *r);
-/* Reads the next key, like kv_past_next. */
+/* Reads the next key, like kv_past_next, but with its plain value. */
 enum err kv_range_next(struct kv_range *r, struct record *out);
 /* Skips the keys that are less than `key`. The range must be ascending and not counted. The record
  * that was read last remains valid. */
@@ -49,11 +50,13 @@ void kv_range_seek(struct kv_range *r, struct view key);
 
 /* These functions implement lookahead. kv_range_mark remembers the current position, and
  * kv_range_return goes back to it. In between, kv_range_skim works like kv_range_next, but does not
- * verify the record, and so need not read its value. */
+ * verify the record, and returns only the size of its value. */
 void kv_range_mark(struct kv_range *r);
 enum err kv_range_skim(struct kv_range *r, struct record *out);
 void kv_range_return(struct kv_range *r);
 
+/* Frees the value of the last record if it is large. Call it before waiting for a client. */
+void kv_range_pause(struct kv_range *r);
 /* Returns whether the range can continue in `t`, which must not be older than the range's current
  * transaction. */
 bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t);

@@ -121,6 +121,13 @@ static enum err confirm_absent(struct kv_read_txn *t, struct view key)
     return key_table_confirm_absent(&t->cursors.records.table, key, check_neighbour, t);
 }
 
+static enum err read_record(struct kv_read_txn *t, struct view key, const MDB_val *data, struct record *out)
+{
+    const struct kv_values values = kv_read_values(t);
+
+    return kv_record_read(&values, key, data, out);
+}
+
 enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
     struct env *env = t->store->env;
@@ -137,7 +144,7 @@ enum err kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *
     if (err == 0 || err == ERR_NOT_FOUND)
         err = queue_value(&t->queue, &k, &data);
     if (err == 0)
-        err = kv_record_split(key, &data, out);
+        err = read_record(t, key, &data, out);
     env_work_end(env);
     return err;
 }
@@ -187,9 +194,11 @@ static enum err read_at_cursor(struct kv_read_txn *t, unsigned flags, struct rec
     if (err != 0)
         return err;
     const bool is_verified = t->keys.is_row_verified && !c->has_item;
-    if ((flags & KV_FIND_HEAD) != 0 || is_verified)
+    if ((flags & KV_FIND_HEAD) != 0)
         return kv_record_head(c->key, &value, out, &hash);
-    return kv_record_split(c->key, &value, out);
+    if (is_verified && kv_record_head(c->key, &value, out, &hash) == 0 && out->value_id == 0)
+        return 0;
+    return read_record(t, c->key, &value, out);
 }
 
 static enum err read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
@@ -309,7 +318,7 @@ static uint64_t work_of(unsigned flags, const struct record *found)
         return KV_KEY_WORK;
     if ((flags & KV_FIND_HEAD) != 0 || found == NULL)
         return KV_FIND_WORK;
-    return KV_FIND_WORK + found->value.size;
+    return KV_FIND_WORK + record_plain_size(found);
 }
 
 static enum err find(void *context, struct view key, unsigned flags, struct record *out)
@@ -424,8 +433,8 @@ static enum err get_newest(struct kv_store *s, struct record_name name, struct b
     return err;
 }
 
-enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
-                      struct kv_as_of *as_of)
+enum err kv_store_get_stored(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                             struct kv_as_of *as_of)
 {
     return get_newest(s, (struct record_name){.key = key}, value, out, as_of);
 }

@@ -7,18 +7,27 @@
  * one hash for each change (the hash of a replaced record is stored in it), and is equal on members
  * that have applied the same entries.
  *
+ * From format 9 on, a record with a compressed or large value has a prefix: u32 plain size (0: the
+ * value is not compressed), and u32 flags. Read as a revision, it has RECORD_STARTED without
+ * RECORD_EXTENDED, which no revision has. In the place of a large value (kv_values.h), the record
+ * has its u64 number, its u32 size, and a u64 checksum of the key and all preceding bytes.
+ *
  * The index of leases finds the keys of a lease, and those with a time to live: its keys are u64
  * lease (0: the record has a time of its own) and the record's key. It follows from the records, so
  * neither the hash nor a dump has it. */
 #include <string.h>
 
 #include "base/check.h"
+#include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 
-#define LEASE_SIZE 8u
-#define HASH_AT    8u /* in a stored value, after the revision */
+#define LEASE_SIZE    8u
+#define HASH_AT       8u /* in a stored value, after the revision */
+#define PREFIX_MARK   RECORD_STARTED
+#define HAS_REFERENCE (UINT64_C(1) << 32)     /* in the prefix */
+enum { VALUE_SIZE_AT = 8, CHECKSUM_AT = 12 }; /* in a reference, after the number */
 /* For a record whose own cannot be read. It is not 0, so the key exists and can be replaced. */
 #define REVISION_UNKNOWN (~RECORD_EXTENDED)
 
@@ -183,51 +192,74 @@ enum err kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out)
 
 /* ---- records ---- */
 
-void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out)
+static uint64_t checksum_of_reference(struct view key, const uint8_t *stored, size_t size)
 {
-    const uint64_t encoded = record_encode(r, out->bytes + RECORD_HEAD);
-
-    codec_put_u64(out->bytes, encoded);
-    codec_put_u64(out->bytes + HASH_AT, hash);
-    out->size = RECORD_HEAD + record_extension_size(encoded);
+    return checksum(stored, size - RECORD_REFERENCE + CHECKSUM_AT, checksum(key.data, key.size, 0));
 }
 
-/* Returns the hash of the record. */
-static uint64_t fill(uint8_t *room, const struct kv_head *head, struct view value)
+static void append_reference(const struct record *r, struct kv_head *head)
+{
+    uint8_t *reference = head->bytes + head->size;
+
+    head->size += RECORD_REFERENCE;
+    head->value = view_of(NULL, 0);
+    codec_put_u64(reference, r->value_id);
+    codec_put_u32(reference + VALUE_SIZE_AT, (uint32_t)r->value.size);
+    codec_put_u64(reference + CHECKSUM_AT, checksum_of_reference(r->key, head->bytes, head->size));
+}
+
+void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out)
+{
+    const uint64_t prefix = r->plain_size | (r->value_id != 0 ? HAS_REFERENCE : 0);
+    const size_t at = prefix != 0 ? RECORD_PREFIX : 0;
+    const uint64_t encoded = record_encode(r, out->bytes + at + RECORD_HEAD);
+
+    codec_put_u64(out->bytes, PREFIX_MARK | prefix); /* overwritten if there is none */
+    codec_put_u64(out->bytes + at, encoded);
+    codec_put_u64(out->bytes + at + HASH_AT, hash);
+    out->size = at + RECORD_HEAD + record_extension_size(encoded);
+    out->value = r->value;
+    if (r->value_id != 0)
+        append_reference(r, out);
+}
+
+static void fill(uint8_t *room, const struct kv_head *head)
 {
     memcpy(room, head->bytes, head->size);
-    if (value.size > 0)
-        memcpy(room + head->size, value.data, value.size);
-    return codec_get_u64(head->bytes + HASH_AT);
+    if (head->value.size > 0)
+        memcpy(room + head->size, head->value.data, head->value.size);
 }
 
 int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
 {
+    const uint64_t hash = content_record_hash(r);
     struct kv_head head;
-    MDB_val data;
-    int rc = 0;
 
-    kv_record_encode_head(r, content_record_hash(r), &head);
-    data = (MDB_val){.mv_size = head.size + r->value.size};
-    rc = env_put(e, c, &key, &data, flags | MDB_RESERVE);
-    if (rc == 0)
-        *sum += fill(data.mv_data, &head, r->value);
-    return rc;
+    kv_record_encode_head(r, hash, &head);
+    MDB_val data = {.mv_size = head.size + head.value.size};
+    const int rc = env_put(e, c, &key, &data, flags | MDB_RESERVE);
+    if (rc != 0)
+        return rc;
+    fill(data.mv_data, &head);
+    *sum += hash;
+    return 0;
 }
 
 /* `reserve` is key_cursor_put or key_cursor_append. */
 static enum err put_key(struct key_cursor *c, enum err (*reserve)(struct key_cursor *, struct view, size_t, uint8_t **),
                         const struct record *r, uint64_t *sum)
 {
+    const uint64_t hash = content_record_hash(r);
     uint8_t *room = NULL;
     struct kv_head head;
-    enum err err = 0;
 
-    kv_record_encode_head(r, content_record_hash(r), &head);
-    err = reserve(c, r->key, head.size + r->value.size, &room);
-    if (err == 0)
-        *sum += fill(room, &head, r->value);
-    return err;
+    kv_record_encode_head(r, hash, &head);
+    const enum err err = reserve(c, r->key, head.size + head.value.size, &room);
+    if (err != 0)
+        return err;
+    fill(room, &head);
+    *sum += hash;
+    return 0;
 }
 
 enum err kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum)
@@ -253,26 +285,54 @@ enum err kv_record_delete(struct key_cursor *records, struct view key)
     return key_cursor_delete(records);
 }
 
+/* Returns 0 if the record has no valid prefix. */
+static uint64_t prefix_of(const MDB_val *data)
+{
+    const uint64_t prefix = codec_get_u64(data->mv_data) ^ PREFIX_MARK;
+
+    if (data->mv_size < RECORD_PREFIX + RECORD_HEAD)
+        return 0;
+    return (prefix & ~HAS_REFERENCE) <= ENTRY_PAYLOAD_MAX ? prefix : 0;
+}
+
+/* A corrupt reference is left as the record's value, which its hash then shows to be wrong. So its
+ * number can never free the value of another record. */
+static void take_reference(const MDB_val *data, struct record *r)
+{
+    const uint8_t *reference = r->value.data;
+
+    if (r->value.size != RECORD_REFERENCE)
+        return;
+    if (codec_get_u64(reference + CHECKSUM_AT) != checksum_of_reference(r->key, data->mv_data, data->mv_size))
+        return;
+    r->value_id = codec_get_u64(reference);
+    r->value = view_of(NULL, codec_get_u32(reference + VALUE_SIZE_AT));
+}
+
 enum err kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
 {
-    const uint8_t *bytes = data->mv_data;
-    uint64_t encoded = 0;
-    size_t size = 0;
-
     if (data->mv_size < RECORD_HEAD || key.size > RECORD_KEY_MAX)
         return ERR_CORRUPT;
-    encoded = codec_get_u64(bytes);
-    size = RECORD_HEAD + record_extension_size(encoded);
+    const uint64_t prefix = prefix_of(data);
+    const size_t at = prefix != 0 ? RECORD_PREFIX : 0;
+    const uint8_t *bytes = data->mv_data;
+    uint64_t encoded = codec_get_u64(bytes + at);
+    size_t size = at + RECORD_HEAD + record_extension_size(encoded);
+
     if (data->mv_size < size) { /* the record is corrupt, as its hash will show */
         encoded = REVISION_UNKNOWN;
-        size = RECORD_HEAD;
+        size = at + RECORD_HEAD;
     }
     out->key = key;
     out->value = view_of(bytes + size, data->mv_size - size);
+    out->value_id = 0;
+    out->plain_size = (uint32_t)prefix;
     out->is_lease = false;
     out->staged = false;
-    record_decode(encoded, bytes + RECORD_HEAD, out);
-    *hash = codec_get_u64(bytes + HASH_AT);
+    record_decode(encoded, bytes + at + RECORD_HEAD, out);
+    *hash = codec_get_u64(bytes + at + HASH_AT);
+    if ((prefix & HAS_REFERENCE) != 0)
+        take_reference(data, out);
     return 0;
 }
 
@@ -282,6 +342,8 @@ enum err kv_record_verify(const struct record *r, uint64_t hash)
      * corruption. */
     if (r->version == 0 || r->created == 0)
         return ERR_CORRUPT;
+    if (r->value_id != 0 && r->value.data == NULL) /* the reference has its own checksum */
+        return 0;
     return content_record_hash(r) == hash ? 0 : ERR_CORRUPT;
 }
 
@@ -291,4 +353,30 @@ enum err kv_record_split(struct view key, const MDB_val *data, struct record *ou
     enum err err = kv_record_head(key, data, out, &hash);
 
     return err == 0 ? kv_record_verify(out, hash) : err;
+}
+
+enum err kv_record_read(const struct kv_values *v, struct view key, const MDB_val *data, struct record *out)
+{
+    uint64_t hash = 0;
+    enum err err = kv_record_head(key, data, out, &hash);
+
+    if (err == 0)
+        err = kv_values_load(v, out);
+    return err == 0 ? kv_record_verify(out, hash) : err;
+}
+
+enum err kv_record_owns_value(void *table, struct view key, uint64_t id, bool *is_live)
+{
+    struct record r = {};
+    uint64_t hash = 0;
+    MDB_val row;
+    enum err err = key_table_get(table, key, &row);
+
+    /* The size is tested first, because a corrupt one may reach beyond the file. */
+    if (err == 0 && row.mv_size <= sizeof(struct kv_head))
+        err = kv_record_head(key, &row, &r, &hash);
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    *is_live = r.value_id == id;
+    return 0;
 }

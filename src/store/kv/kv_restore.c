@@ -87,6 +87,7 @@ static enum err append_part(struct kv_store *s, const struct command *c, raft_in
 static enum err switch_tables(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
+    const struct kv_values values = kv_open_values(s);
 
     kv_cursors_close(&s->open.cursors);
     queue_clear(&s->open.queue);
@@ -94,7 +95,9 @@ static enum err switch_tables(struct kv_store *s)
     metadata_record_restore(&s->open.state.metadata, s->open.state.applied.index);
     r->live = kv_staging_table(r);
     kv_cursors_open(&s->open.cursors, s->env, s->open.txn, r->live);
-    return discard_partial(s); /* the records that were live */
+
+    const enum err err = values.state->last_id != 0 ? kv_values_clear(&values) : 0;
+    return err == 0 ? discard_partial(s) : err; /* the records that were live */
 }
 
 enum err kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)

@@ -32,6 +32,7 @@ struct kv_salvage {
 struct written {
     uint64_t keys, leases, sum;
     struct auth_totals auth;
+    struct kv_values_state values; /* of the whole store */
 };
 
 /* One pass over a group of tables whose hashes have a common sum. */
@@ -40,7 +41,7 @@ struct pass {
     struct kv_store *to; /* NULL: a trial, which only adds up the hashes */
     kv_loss_visitor *on_loss;
     void *context;
-    unsigned table; /* TABLE_1 or TABLE_2 with their leases, AUTH_RECORDS, or one of the history */
+    unsigned table; /* TABLE_1 or TABLE_2 with their leases, AUTH_RECORDS, or another table */
     enum env_pages pages;
     bool is_complete;           /* all records were found, although some may be corrupt */
     bool has_gap;               /* one was reported */
@@ -48,6 +49,7 @@ struct pass {
     uint64_t found_sum;         /* of the stored hashes */
     struct bytes links;         /* struct link, of the long keys */
     struct bytes batch;         /* record_append: verified, but not written yet */
+    struct bytes value;         /* of the last record that had a large one */
     struct queue_index *unseen; /* the index without merged creations; NULL for staged keys */
     bool has_seen_rows;         /* if so, the remaining keys are queued creations, without a row */
     struct written written, committed;
@@ -96,6 +98,11 @@ static struct kv_leases new_leases(const struct pass *p, MDB_txn *txn)
     return (struct kv_leases){.env = p->to->env, .txn = txn, .table = p->table, .format = format_of(p)};
 }
 
+static struct kv_values new_values(struct pass *p, MDB_txn *txn)
+{
+    return (struct kv_values){.env = p->to->env, .txn = txn, .state = &p->written.values};
+}
+
 static enum err write_lease(struct pass *p, MDB_txn *txn, const struct record *r)
 {
     const struct kv_leases leases = new_leases(p, txn);
@@ -106,6 +113,7 @@ static enum err write_lease(struct pass *p, MDB_txn *txn, const struct record *r
 
 static enum err write_key(struct pass *p, MDB_txn *txn, const struct record *r)
 {
+    const struct kv_values values = new_values(p, txn);
     struct kv_cursors c;
     enum err err = 0;
 
@@ -116,6 +124,8 @@ static enum err write_key(struct pass *p, MDB_txn *txn, const struct record *r)
         err = kv_record_set(&c, r, &p->written.sum);
         if (err == 0 && format_of(p) >= FORMAT_ATTRIBUTES)
             err = kv_record_update_index(&c, &(struct record){}, r);
+        if (err == 0)
+            err = kv_values_claim(&values, r, 0);
     }
     kv_cursors_close(&c);
     return err;
@@ -123,6 +133,10 @@ static enum err write_key(struct pass *p, MDB_txn *txn, const struct record *r)
 
 static enum err write_record(struct pass *p, MDB_txn *txn, const struct record *r)
 {
+    const struct kv_values values = new_values(p, txn);
+
+    if (p->table == VALUES)
+        return kv_values_adopt(&values, r->key, r->value);
     if (p->table == AUTH_RECORDS)
         return write_auth(p, txn, r);
     if (p->table == HISTORY_ROWS || p->table == HISTORY_RECORDS)
@@ -171,6 +185,26 @@ static enum err visit(struct pass *p, struct env_salvage_visit v)
     return err == 0 ? flush(p) : err;
 }
 
+/* The large values have been copied to the new store already. */
+static enum err load_large_value(struct pass *p, struct record *r)
+{
+    struct env_reader *reader = NULL;
+
+    if (p->table != p->salvage->from.state.restoring.live) /* the row is from another table */
+        return ERR_CORRUPT;
+    enum err err = env_read_begin(p->to->env, &reader);
+    if (err != 0)
+        return err;
+    err = kv_values_load(&(struct kv_values){.env = p->to->env, .txn = reader->txn}, r);
+    if (err == 0) {
+        bytes_reset(&p->value);
+        bytes_append(&p->value, r->value.data, r->value.size);
+        r->value = bytes_view(&p->value);
+    }
+    env_read_end(p->to->env, reader);
+    return err;
+}
+
 /* ERR_CORRUPT: the record does not verify. ERR_NOT_FOUND: likewise, but the row may be a valid one
  * of another table. */
 static enum err verify(struct pass *p, struct record_name name, const struct env_row *row, struct record *out)
@@ -180,6 +214,8 @@ static enum err verify(struct pass *p, struct record_name name, const struct env
     enum err err = record_name_is_valid(name) ? kv_record_head(name.key, &value, out, &hash) : ERR_CORRUPT;
 
     out->is_lease = name.is_lease;
+    if (err == 0 && out->value_id != 0 && p->to != NULL)
+        err = load_large_value(p, out);
     if (err == 0)
         err = kv_record_verify(out, hash);
     if (err != 0 && row->may_be_foreign)
@@ -457,6 +493,7 @@ static enum err pass_over(struct pass *p)
         err = visit(p, (struct env_salvage_visit){.table = p->table, .lookalikes = LIKE_KEYS, .on_row = take_auth});
     else
         err = pass_over_keys(p);
+    bytes_clear(&p->value);
     bytes_clear(&p->batch);
     return err;
 }
@@ -515,14 +552,46 @@ static bool has_unexplained_loss(const struct pass *p, const struct kv_salvage_c
     return p->corrupt_keys == 0 && counts->leases == counts->original_leases;
 }
 
-/* These four take a copy of a pass that has not begun. */
+static enum err take_value(void *pass, const struct env_row *row)
+{
+    return keep(pass, &(struct record){.key = row->key, .value = row->value});
+}
+
+static void note_value_gap(void *pass, struct view, struct view)
+{
+    ((struct pass *)pass)->has_gap = true;
+}
+
+/* These five take a copy of a pass that has not begun. A large value never changes, and its record
+ * verifies it, so the pages that the tree has lost are safe to read. */
+static enum err copy_values(struct pass p, struct kv_values_state *state)
+{
+    const struct env_salvage_visit rows = {.table = VALUES, .on_row = take_value, .on_gap = note_value_gap};
+    enum err err = 0;
+
+    p.table = VALUES;
+    p.written.values = (struct kv_values_state){.last_id = state->last_id};
+    p.committed = p.written;
+    p.pages = ENV_PAGES_LINKED;
+    err = visit(&p, rows);
+    p.pages = ENV_PAGES_NOT_FREE;
+    if (err == 0 && p.has_gap)
+        err = visit(&p, rows);
+    *state = p.written.values;
+    bytes_clear(&p.batch);
+    return err;
+}
+
 static enum err copy_live(struct pass p, struct kv_state *state, struct kv_salvage_counts *counts)
 {
     enum err err = 0;
 
     p.table = state->restoring.live;
+    p.written.values = state->values;
+    p.committed = p.written;
     choose_pages(&p, state->records);
     err = pass_over(&p);
+    state->values = p.written.values;
     state->records = p.written.sum;
     *counts = (struct kv_salvage_counts){.keys = p.written.keys, .leases = p.written.leases};
     if (err == 0)
@@ -644,30 +713,66 @@ static enum err delete_history(struct kv_store *to, struct metadata metadata)
 struct history_check {
     const struct pass *pass;
     struct kv_read_txn *txn; /* of the new store */
+    struct bytes claims;     /* struct claim */
+    struct kv_state state;   /* after the claims */
+};
+
+/* A large value that the history refers to. Only the sizes in the record's views are valid. */
+struct claim {
+    struct record old;
+    raft_index revision;
 };
 
 /* A key whose record was replaced, according to the history, has lost that update. */
-static enum err find_lost_update(void *context, const struct history_row *row, const struct record *old)
+static void find_lost_update(const struct history_check *check, const struct history_row *row, const struct record *old)
 {
-    const struct history_check *check = context;
     struct record r;
 
     if (old->revision == row->position.revision)
-        return 0;
+        return;
     if (kv_read_txn_get(check->txn, row->key, &r) == 0 && r.revision == old->revision)
         report(check->pass, KV_LOSS_UPDATES, row->key);
+}
+
+static enum err inspect_row(void *context, const struct history_row *row, const struct record *old)
+{
+    struct history_check *check = context;
+    const struct claim claim = {*old, row->position.revision};
+
+    find_lost_update(check, row, old);
+    if (old->value_id != 0)
+        bytes_append(&check->claims, &claim, sizeof claim);
     return 0;
+}
+
+static enum err write_claims(void *context, MDB_txn *txn)
+{
+    struct history_check *check = context;
+    struct kv_store *to = check->pass->to;
+    const struct kv_values values = {.env = to->env, .txn = txn, .state = &check->state.values};
+    const struct claim *claims = (const void *)check->claims.data;
+    enum err err = 0;
+
+    check->state = to->state;
+    for (size_t i = 0; err == 0 && i < check->claims.size / sizeof *claims; i++)
+        err = kv_values_claim(&values, &claims[i].old, claims[i].revision);
+    return err == 0 ? kv_put_state(to, txn, &check->state) : err;
 }
 
 static enum err verify_history(const struct pass *p)
 {
-    struct kv_read_txn *t = NULL;
-    enum err err = kv_read_txn_open(p->to, &t);
+    struct history_check check = {.pass = p, .claims.limit = BYTES_NO_LIMIT};
+    enum err err = kv_read_txn_open(p->to, &check.txn);
 
     if (err == 0)
-        err = kv_rows_visit_all(t, find_lost_update, &(struct history_check){p, t});
-    kv_read_txn_close(t);
-    if (err != ERR_CORRUPT)
+        err = kv_rows_visit_all(check.txn, inspect_row, &check);
+    kv_read_txn_close(check.txn);
+    if (err == 0)
+        err = env_write(p->to->env, write_claims, &check);
+    if (err == 0)
+        p->to->state = check.state;
+    bytes_clear(&check.claims);
+    if (err != ERR_CORRUPT && err != ERR_NOT_FOUND)
         return err;
     report(p, KV_LOSS_HISTORY, view_of(NULL, 0));
     return delete_history(p->to, p->to->state.metadata);
@@ -681,12 +786,15 @@ enum err kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visi
                               .on_loss = on_loss,
                               .context = context,
                               .links.limit = BYTES_NO_LIMIT,
-                              .batch.limit = BYTES_NO_LIMIT};
+                              .batch.limit = BYTES_NO_LIMIT,
+                              .value.limit = BYTES_NO_LIMIT};
     struct placing p = {.to = to, .state = s->from.state, .position = &s->position};
     enum err err = env_write(to->env, write_format, &p);
 
     p.state.queue = (struct queue_extent){}; /* the copy merges it */
     p.state.config = content_config_hash(s->position.config_index, &s->position.members);
+    if (err == 0)
+        err = copy_values(pass, &p.state.values);
     if (err == 0)
         err = copy_live(pass, &p.state, counts);
     if (err == 0 && p.state.restoring.begin != 0)

@@ -15,9 +15,11 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
-struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct queue_extent *extent)
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct kv_state *state)
 {
-    const uint64_t history = kv_rows_used(e, txn);
+    const struct queue_extent *extent = &state->queue;
+    const uint64_t retired = MIN(state->values.retired_bytes, env_table_used(e, txn, VALUES));
+    const uint64_t history = kv_rows_used(e, txn) + env_table_used(e, txn, RETIRED_VALUES) + retired;
     const uint64_t queue = env_table_used(e, txn, QUEUE);
     const uint64_t tables = env_used(e, txn) - history - queue;
     const uint64_t deleted = MIN(extent->deleted.bytes, tables);
@@ -160,7 +162,11 @@ void kv_update_free_space(struct kv_store *s)
 
 uint64_t kv_store_history_pending(const struct kv_store *s)
 {
-    return s->open.txn != NULL ? minus(kv_store_history_used(s), s->history_committed) : 0;
+    if (s->open.txn == NULL)
+        return 0;
+    /* A retired value moves to the history without being written. */
+    const uint64_t retired = minus(s->open.state.values.retired_bytes, s->state.values.retired_bytes);
+    return minus(kv_store_history_used(s), s->history_committed + retired);
 }
 
 /* The values that the open transaction has set, the pages that lead to them, and its history.

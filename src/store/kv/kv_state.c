@@ -6,6 +6,7 @@
  *     "installed"   u64 index of the snapshot loaded last
  *     "restoring"   see kv_restore.c
  *     "queue.extent" from format 7 on: the u64 of struct queue_extent, from format 8 on with totals
+ *     "values.state" from format 9 on: the u64 of struct kv_values_state
  *     "history"     from format 5 on: the metadata (wire/metadata.h), u64 bytes and u64 sum of the
  *                   dropped rows, u64 end of the stream of old records, from format 6 on the hash
  *                   key and struct auth_metadata */
@@ -16,10 +17,11 @@
 
 #define HISTORY_STATE_SIZE (METADATA_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE + AUTH_METADATA_SIZE_MAX)
 
-/* The numbers of the records "position", "restoring" and "queue.extent". */
+/* The numbers of the records "position", "restoring", "queue.extent" and "values.state". */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
 enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
 enum { QUEUE_BEGIN, QUEUE_END, QUEUE_COUNT, CREATED_KEYS, CREATED_BYTES, DELETED_KEYS, DELETED_BYTES, QUEUE_NUMBERS };
+enum { LAST_VALUE_ID, RETIRED_BYTES, VALUES_NUMBERS };
 
 static size_t queue_numbers(unsigned format)
 {
@@ -68,7 +70,7 @@ static enum err put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_st
 
 enum err kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
-    uint64_t p[POSITION_NUMBERS] = {}, r[RESTORING_NUMBERS] = {}, q[QUEUE_NUMBERS] = {};
+    uint64_t p[POSITION_NUMBERS] = {}, r[RESTORING_NUMBERS] = {}, q[QUEUE_NUMBERS] = {}, v[VALUES_NUMBERS] = {};
     unsigned format = 0;
     enum err err = env_get_format(s->env, txn, &format);
 
@@ -78,6 +80,8 @@ enum err kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
         err = env_numbers_get(s->env, txn, "restoring", r, RESTORING_NUMBERS);
     if (err == 0)
         err = env_numbers_get(s->env, txn, "queue.extent", q, queue_numbers(format));
+    if (err == 0)
+        err = env_numbers_get(s->env, txn, "values.state", v, VALUES_NUMBERS);
     *out = (struct kv_state){
         .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
         .records = p[RECORDS_HASH],
@@ -88,6 +92,7 @@ enum err kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
                   .count = q[QUEUE_COUNT],
                   .created = {q[CREATED_KEYS], q[CREATED_BYTES]},
                   .deleted = {q[DELETED_KEYS], q[DELETED_BYTES]}},
+        .values = {v[LAST_VALUE_ID], v[RETIRED_BYTES]},
     };
     if (err == 0 && format >= FORMAT_HISTORY)
         err = read_history_state(s, txn, out);
@@ -130,6 +135,7 @@ enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *s
     const struct queue_extent *q = &state->queue;
     const uint64_t queue[QUEUE_NUMBERS] = {q->begin,         q->end,          q->count,        q->created.keys,
                                            q->created.bytes, q->deleted.keys, q->deleted.bytes};
+    const uint64_t values[VALUES_NUMBERS] = {state->values.last_id, state->values.retired_bytes};
     /* Outside a restore the record "restoring" stays as it is, and need not be written. */
     const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
     enum err err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
@@ -138,6 +144,8 @@ enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *s
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
     if (err == 0 && state->metadata.format >= FORMAT_PACKED)
         err = env_numbers_put(s->env, txn, "queue.extent", queue, queue_numbers(state->metadata.format));
+    if (err == 0 && state->values.last_id != 0)
+        err = env_numbers_put(s->env, txn, "values.state", values, VALUES_NUMBERS);
     if (err == 0 && metadata_has_history(&state->metadata))
         err = put_history_state(s, txn, *state);
     return err;

@@ -6,8 +6,8 @@
  * a record NAME.links, for long keys (key_table.c). The leases of each of the first two are then in
  * a table NAME.leases (kv_leases.c).
  * Format 5 also adds the tables of the history (kv_rows.c), and format 6 that of the users
- * (kv_auth_table.c). Format 7 adds the update queue (queue/queue.c). kv_state.c has the other
- * records.
+ * (kv_auth_table.c). Format 7 adds the update queue (queue/queue.c), and format 9 the tables of
+ * large values (kv_values.c). kv_state.c has the other records.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -39,9 +39,10 @@ const struct env_options kv_env_options = {
     .oldest = KV_STORE_OLDEST,
     .newest = KV_STORE_FORMAT,
     .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
-    .records = (const char *const[]){"history", "installed", "members", "position", "queue.extent", "restoring",
-                                     "map.links", "map.2.links", "leases.links", "leases.2.links", NULL},
-    .table_count = 14,
+    .records =
+        (const char *const[]){"history", "installed", "members", "position", "queue.extent", "restoring",
+                              "values.state", "map.links", "map.2.links", "leases.links", "leases.2.links", NULL},
+    .table_count = 16,
     .tables =
         {
             {"map", 0, 3},
@@ -58,6 +59,8 @@ const struct env_options kv_env_options = {
             {"map.2.leases", 0, 5},
             {"auth", 0, 6},
             {"queue", 0, 7},
+            {"values", 0, 9},
+            {"values.retired", 0, 9},
         },
 };
 
@@ -85,9 +88,10 @@ static enum err load(struct kv_store *s)
         err = load_queue_index(s, r);
     if (err == 0) {
         s->state.config = content_config_hash(position.config_index, &position.members);
-        kv_update_committed(s, kv_usage_of(s->env, r->txn, &s->state.queue));
+        kv_update_committed(s, kv_usage_of(s->env, r->txn, &s->state));
         kv_update_compact_revision(s, s->state.metadata.compact_revision);
-        s->needs_trim = s->state.metadata.dropped.bytes > 0; /* the first commit finds out */
+        /* The first commit finds out. */
+        s->needs_trim = s->state.metadata.dropped.bytes > 0 || s->state.values.retired_bytes > 0;
     }
     env_read_end(s->env, r);
     kv_update_free_space(s);
@@ -278,6 +282,15 @@ static enum err open_begin(struct kv_store *s)
     return 0;
 }
 
+static enum err trim_values(struct kv_store *s, bool *has_more)
+{
+    const struct kv_values values = kv_open_values(s);
+
+    if (values.state->retired_bytes == 0)
+        return 0;
+    return kv_values_trim(&values, s->open.state.metadata.first, KV_TRIM_VALUES + 2 * s->open.retired, has_more);
+}
+
 /* Commits the open transaction if err is 0, and otherwise aborts it. */
 static enum err commit(struct kv_store *s, enum err err)
 {
@@ -290,8 +303,10 @@ static enum err commit(struct kv_store *s, enum err err)
     if (err == 0)
         err = kv_rows_finish(s, &needs_trim);
     if (err == 0)
+        err = trim_values(s, &needs_trim);
+    if (err == 0)
         err = kv_put_state(s, s->open.txn, &s->open.state);
-    usage = kv_usage_of(s->env, s->open.txn, &s->open.state.queue);
+    usage = kv_usage_of(s->env, s->open.txn, &s->open.state);
     FAILPOINT("store-ready");
     err = open_end(s, err);
     FAILPOINT("store-committed");
@@ -396,7 +411,7 @@ enum err kv_store_apply_for(struct kv_store *s, struct entry *const *entries, un
             break;
     }
     if (err == 0) {
-        struct kv_usage usage = kv_usage_of(s->env, s->open.txn, &s->open.state.queue);
+        struct kv_usage usage = kv_usage_of(s->env, s->open.txn, &s->open.state);
         uint64_t keys = 0;
 
         if (queue_count_keys(&s->open.queue, &s->open.cursors.records.table, &keys) == 0)
@@ -476,12 +491,13 @@ static enum err commit_and_return_pages(struct kv_store *s)
     plan_flush(s);
     err = commit(s, err);
     file_flush = (struct file_flush){};
+    const uint64_t held = kv_queue_held_bytes(s);
     if (err == 0)
-        env_hold_pages(s->env, kv_queue_held_bytes(s));
+        env_hold_pages(s->env, held);
     if (err == 0 && needs_freed_pages(s, before))
         (void)commit_empty(s); /* the commit is valid in any case */
     if (err == 0)
-        kv_return_pages(s, before, kv_queue_held_bytes(s));
+        kv_return_pages(s, before, held);
     else if (err == ERR_NO_SPACE)
         err = reclaim_after_failure(s);
     env_work_end(s->env);

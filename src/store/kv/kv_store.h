@@ -18,6 +18,7 @@
 #include "store/kv/limits.h"
 #include "wire/changes.h"
 #include "wire/command.h"
+#include "wire/compression.h"
 #include "wire/dump.h"
 #include "wire/entry.h"
 #include "wire/members.h"
@@ -135,11 +136,24 @@ struct kv_as_of {
     raft_index compact_revision;
 };
 
-/* Reads the newest record of one key, without waiting for a commit. The value is appended to
- * *value, and out->value points to it. *as_of is set even on ERR_NOT_FOUND. ERR_NO_RESOURCES and
- * ERR_CORRUPT are as for read transactions (below). Any thread may call it. */
-enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
-                      struct kv_as_of *as_of);
+/* Reads the newest record of one key, without waiting for a commit. The stored form of its value is
+ * put in the empty buffer *value, and out->value points to it. *as_of is set even on ERR_NOT_FOUND.
+ * ERR_NO_RESOURCES and ERR_CORRUPT are as for read transactions (below). Any thread may call it. */
+enum err kv_store_get_stored(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                             struct kv_as_of *as_of);
+/* Works like kv_store_get_stored, but returns the plain value. */
+static inline enum err kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                                    struct kv_as_of *as_of)
+{
+    const enum err err = kv_store_get_stored(s, key, value, out, as_of);
+
+    if (err == 0 && record_is_compressed(out)) {
+        bytes_auto_t stored = bytes_move(value);
+
+        compression_expand(out, value);
+    }
+    return err;
+}
 /* Works like kv_store_get, for the lease whose record has this key (wire/record.h). */
 enum err kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
                             struct kv_as_of *as_of);
@@ -184,6 +198,9 @@ enum err kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, 
  * like kv_store_dump. */
 enum err kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
                          struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
+/* Computes the hash of records and configuration that a backup would have. It reads all keys,
+ * because a backup's values are plain. The errors are as for kv_store_dump. */
+enum err kv_store_hash_as_backup(struct kv_store *s, const atomic_bool *cancel, uint64_t *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
  * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
  * loaded into a second LMDB file, which replaces the old file only when all of the snapshot has
@@ -274,6 +291,9 @@ struct kv_history_pass {
 };
 enum err kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
                                 unsigned *checked);
+/* Verifies that each large value belongs to a key or to the history (kv_values.h), like
+ * kv_store_scrub. A pass begins with *after set to 0. */
+enum err kv_store_scrub_values(struct kv_store *s, uint64_t *after, unsigned max);
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
@@ -339,7 +359,8 @@ struct kv_space kv_store_space(struct kv_store *s);
  * the disk's free space and the size of the store's file. */
 struct kv_space kv_store_measure_space(struct kv_store *s);
 
-/* ---- read transactions: the store as of one commit ---- */
+/* ---- read transactions: the store as of one commit. Their records may be compressed
+ * (wire/compression.h); a range (kv_range.h) and a transaction's output have plain values ---- */
 struct kv_read_txn;
 /* Opens a read transaction. Returns ERR_NO_RESOURCES if too many are open. */
 enum err kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);

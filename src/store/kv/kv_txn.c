@@ -202,11 +202,7 @@ static enum err note_lease_of_put(struct kv_applying *a, const struct txn_step *
 
 static enum err run_put(struct kv_applying *a, const struct txn_step *step)
 {
-    struct record next = {.key = step->key,
-                          .value = step->value,
-                          .lease = step->lease,
-                          .ttl_ms = step->ttl_ms,
-                          .is_lease = step->is_lease};
+    struct record next = txn_record_of(step);
     bytes_auto_t kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record old;
     enum err err = note_lease_of_put(a, step);
@@ -218,6 +214,7 @@ static enum err run_put(struct kv_applying *a, const struct txn_step *step)
     if (step->keeps_value) {
         bytes_append(&kept, old.value.data, old.value.size);
         next.value = bytes_view(&kept);
+        next.plain_size = old.plain_size;
     }
     if (step->keeps_lease) {
         next.lease = old.lease;
@@ -282,7 +279,7 @@ static bool tables_are_outdated(const struct kv_applying *a)
 static void take_record(struct kv_applying *a, const struct txn_step *step, struct record r, uint64_t *count)
 {
     if (!step->with_values)
-        r.value.size = 0;
+        record_omit_value(&r);
     if (*count < step->limit)
         txn_output_add_record(a->output, &r);
     (*count)++;

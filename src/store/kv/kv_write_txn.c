@@ -38,6 +38,22 @@ static enum err read_found(struct kv_store *s)
     return kv_record_head(k->key, &value, &s->open.found, &s->open.found_hash);
 }
 
+/* A command may replace a corrupt record, but nothing may try to expand its value. */
+static enum err check_found(struct kv_store *s, unsigned flags)
+{
+    const struct kv_values values = kv_open_values(s);
+    const bool must_verify = (flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) != 0;
+    struct record *found = &s->open.found;
+    enum err err = kv_values_load(&values, found);
+
+    if (err == 0 && (must_verify || record_is_compressed(found)))
+        err = kv_record_verify(found, s->open.found_hash);
+    if (err != ERR_CORRUPT || must_verify)
+        return err;
+    record_omit_value(found);
+    return 0;
+}
+
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
  * leases. An absent key has neither. */
 static enum err find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
@@ -46,17 +62,14 @@ static enum err find_key(struct kv_store *s, struct view key, unsigned flags, st
 
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
+    s->open.found.value_id = 0;
     s->open.found_hash = 0;
     if (err == 0 || err == ERR_NOT_FOUND)
         err = read_found(s);
+    if (err == 0 && !is_step_of_count(flags))
+        err = check_found(s, flags);
     *out = s->open.found;
-    if (err != 0)
-        return err;
-    if (is_step_of_count(flags))
-        return 0;
-    if ((flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
-        return 0;
-    return kv_record_verify(out, s->open.found_hash);
+    return err;
 }
 
 static enum err find(void *context, struct view key, unsigned flags, struct record *out)
@@ -77,15 +90,35 @@ static enum err find_leased(void *context, uint64_t lease, struct view *key)
     return kv_record_find_leased(&s->open.cursors, lease, view_of(NULL, 0), key);
 }
 
-static enum err write_key(struct kv_store *s, const struct key_change *change)
+/* `next` has replaced the record that was found last. A renewal keeps its value. */
+static enum err write_large_values(struct kv_store *s, const struct record *next)
 {
-    const uint64_t offered_before = s->open.offered_weight;
-    enum err err = kv_queue_write(s, change);
+    const struct kv_values values = kv_open_values(s);
+    const struct record *old = &s->open.found;
+
+    if (old->value_id == next->value_id)
+        return 0;
+    const enum err err = next->value_id != 0 ? kv_values_put(&values, next) : 0;
+    if (err != 0 || old->value_id == 0)
+        return err;
+    s->open.retired++;
+    return kv_values_retire(&values, old, s->open.state.applied.index);
+}
+
+static enum err write_key(struct kv_store *s, struct key_change change)
+{
+    uint64_t weight = 0;
+
+    if (s->open.state.metadata.format >= FORMAT_COMPRESSED)
+        kv_values_assign(&s->open.state.values, &change.record);
+    enum err err = kv_queue_write(s, &change, &weight);
 
     s->open.state.records -= s->open.found_hash;
     if (err == 0 && kv_has_index(&s->open.state))
-        err = kv_record_update_index(&s->open.cursors, &s->open.found, &change->record);
-    return err == 0 ? kv_merge_if_crowded(s, s->open.offered_weight - offered_before) : err;
+        err = kv_record_update_index(&s->open.cursors, &s->open.found, &change.record);
+    if (err == 0)
+        err = write_large_values(s, &change.record);
+    return err == 0 ? kv_merge_if_crowded(s, weight) : err;
 }
 
 static enum err write_record(struct kv_store *s, const struct key_change *change)
@@ -94,10 +127,11 @@ static enum err write_record(struct kv_store *s, const struct key_change *change
 
     s->open.changes++;
     if (change->kind == KEY_SET)
-        s->open.bytes += RECORD_HEAD + change->record.value.size;
-    if (change->record.is_lease)
-        return kv_leases_write(&leases, change, &s->open.state.records);
-    return write_key(s, change);
+        s->open.bytes += RECORD_HEAD + (change->record.value_id == 0 ? change->record.value.size : 0);
+    if (!change->record.is_lease)
+        return write_key(s, *change);
+    s->open.direct_weight += kv_queue_weight(0, 1);
+    return kv_leases_write(&leases, change, &s->open.state.records);
 }
 
 static enum err write_change(void *context, const struct key_change *change)

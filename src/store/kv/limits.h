@@ -119,9 +119,6 @@ constexpr unsigned KV_QUEUE_STORE_FACTOR = 4;
 /* The free pages that are held back so that the merge can write adjacent ones (lmdb/env_reuse.c),
  * as a multiple of the queue's length. That is about as much as one sweep frees. */
 constexpr unsigned KV_QUEUE_HELD_FACTOR = 2;
-/* Size of the largest value that is queued, or is replaced by a queued one, in bytes. A larger
- * value is not worth writing twice, and its space should be counted and freed at once. */
-constexpr unsigned KV_QUEUE_VALUE_MAX = 32 << 10;
 /* Number of changes to adjacent keys after which the rest of their run goes directly to the table
  * (queue/adjacency.h). A shorter run would not pay for the pages that lead to its leaf. */
 constexpr unsigned KV_ADJACENT_CHANGES = 16;
@@ -148,8 +145,8 @@ constexpr unsigned KV_QUEUE_INDEX_MAX = 40 << 20;
 constexpr uint64_t KV_QUEUE_VERSIONS_MAX = 64 << 20;
 
 static_assert(KV_QUEUE_INDEX_MAX < KV_QUEUE_VERSIONS_MAX, "one long read does not pause the queue");
-static_assert(1 + KV_QUEUE_HELD_FACTOR < KV_QUEUE_SPACE_PART, "the queue and the held pages fit in the free space");
-static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
+static_assert(1 + KV_QUEUE_HELD_FACTOR < KV_QUEUE_SPACE_PART, "the queue and the held pages fit in kv_spare_space");
+static_assert(LARGE_VALUE_BYTES + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
               "a piece of the queue holds the largest record");
 
 /* The weight that is merged for each write if the queue is full, in percent of the write's weight.
@@ -228,6 +225,9 @@ constexpr unsigned KV_TRIM_ROWS = 16384;
 /* Maximum number of compacted pieces that one commit deletes, in addition to two for each piece
  * that it has added. A piece is one page of the old records that the history stores (kv_rows.c). */
 constexpr unsigned KV_TRIM_PIECES = 2048;
+/* Maximum number of large values that one commit frees, in addition to two for each value that it
+ * has retired (kv_values.h). Each may copy a page, and KV_DISK_RESERVE must cover that. */
+constexpr unsigned KV_TRIM_VALUES = 128;
 /* Maximum number of keys for which an undo searches the history in one scan (struct kv_lookup). The
  * table for these keys takes 8 MB, and an undo has at most three such tables. */
 constexpr unsigned KV_LOOKUP_KEYS_MAX = 384 << 10;

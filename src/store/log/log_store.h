@@ -25,7 +25,7 @@
 /* The oldest and the newest format that a log can have. A log's format rises when a command that
  * needs a higher format (command_format) is written to it, or with log_write.format. */
 #define LOG_STORE_FIRST  3
-#define LOG_STORE_FORMAT 8
+#define LOG_STORE_FORMAT 9
 static_assert(LOG_STORE_FIRST == FORMAT_OLDEST, "a new log has the format of the oldest commands");
 static_assert(LOG_STORE_FORMAT == COMMAND_FORMAT_NEWEST, "a log can have the format of the newest commands");
 

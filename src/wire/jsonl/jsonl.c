@@ -35,6 +35,7 @@ static void append_key(struct bytes *out, struct view key)
 
 void jsonl_append_head(struct bytes *out, const struct record *r)
 {
+    CHECK(!record_is_compressed(r));
     append_key(out, r->key);
     append_etag_and_ttl(out, r);
 }

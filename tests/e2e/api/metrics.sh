@@ -9,7 +9,7 @@ has() { # N SERIES AWK-CONDITION, of the value v
     http GET "$1" /metrics
     awk -v series="$2" "\$1 ~ series { v = \$2; found = found || ($3) } END { exit !found }" <<<"$body"
 }
-head -c 1000 /dev/zero >"$dir/value"
+noise 1000 >"$dir/value"
 start 1 -log-max-entries 100 -election-timeout $((500 * slow))
 eventually "member 1 is ready" 10 ready 1
 equals "it takes writes" 300 "$(put_many 1 key 1 300 "$dir/value")"
@@ -19,7 +19,7 @@ check "and as puts" has 1 '^etcd_mvcc_put_total' 'v == 300'
 curl -sN -m "$patience" -o "$dir/watched" "http://localhost:$(port 1)/db/?prefix=watched&watch" &
 helpers+=($!)
 eventually "a watch is counted" 5 has 1 '^etcd_debugging_mvcc_watcher_total' 'v == 1'
-head -c 900000 /dev/zero >"$dir/large"
+noise 900000 >"$dir/large"
 equals "two watched keys are set" 2 "$(put_many 1 watched 1 2 "$dir/large")"
 eventually "their events arrive" 10 awk '/"key"/ { n++ } /^{"revision"/ && n == 2 { found = 1 } END { exit !found }' \
     "$dir/watched"

@@ -223,9 +223,21 @@ eventually "a small server" 10 ready 5
 id=$(cluster_id 5)
 lines state9 >"$dir/9.ndjson"
 head -c 30000000 /dev/zero >"$dir/bad"
-put 5 "$dir/bad"
-matches "a backup larger than -max-db-size is refused" '413 .*-max-db-size' "$status $body"
 answers PUT 5 /db/kept 201 -d 1
+put 5 "$dir/bad"
+matches "a large file that is no backup is refused" '^400 .*not a backup' "$status $body"
+
+# thirty_times VALUE-FILE: prints a backup in lines.
+thirty_times() {
+    echo '{"raftd_backup":1}'
+    awk '{ for (i = 1; i <= 30; i++) printf "{\"key\":\"large-%02d\",\"value\":\"%s\"}\n", i, $0 }' "$1"
+    echo '{"count":30}'
+}
+text_noise 1000000 >"$dir/value"
+thirty_times "$dir/value" >"$dir/large"
+put 5 "$dir/large"
+matches "a backup larger than -max-db-size is refused" '^507 .*-max-db-size' "$status $body"
+check "and changes nothing" test_value 5 kept 1
 if [ "$size" -gt 8000000 ]; then
     put 5 "$dir/state1.dump"
     equals "a backup that fits is restored" 200 "$status"
@@ -234,6 +246,20 @@ if [ "$size" -gt 8000000 ]; then
     matches "a backup that does not fit beside the old data is refused" '507 .*-max-db-size' "$status $body"
 fi
 check "nothing was changed" test_value 5 kept 1
+
+# The limit applies to the compressed values.
+printf %01000000d 7 >"$dir/value"
+thirty_times "$dir/value" >"$dir/large"
+put 5 "$dir/large"
+matches "a larger backup is restored if its values compress" '^200 .*"keys":30\b' "$status $body"
+answers GET 5 /backup 200
+mv "$dir/body" "$dir/large"
+check "its dump is larger than -max-db-size, too" [ "$(stat -c %s "$dir/large")" -gt 30000000 ]
+put 5 "$dir/large"
+matches "and is restored" '^200 .*"keys":30\b' "$status $body"
+answers GET 5 /db/large-30 200
+check "a value is whole" cmp -s "$dir/value" "$dir/body"
+answers PUT 5 /db/kept 201 -d 1
 
 # A key with a time takes its space twice: the store has an index of them.
 start 6 -max-db-size 16M

@@ -5,6 +5,7 @@ import base64
 import http.client
 import json
 import os
+import random
 import signal
 import socket
 import ssl
@@ -325,7 +326,8 @@ def behind_compact_revision(url):
 def crowd(url):
     """So many stop within their values that the member does not keep those of the first."""
     # The writes come first, because the member disconnects a reader that stalls for 30 seconds.
-    lines = [put(url, f"crowd/{i:02}", b"%02d" % i * 500000) for i in range(40)]
+    # The values are incompressible, so that they take their size in the member's memory.
+    lines = [put(url, f"crowd/{i:02}", base64.b64encode(random.Random(i).randbytes(750000))) for i in range(40)]
     watches = []
     for line in lines:
         watches.append(Watch(url, line["key"], line["etag"] - 1))

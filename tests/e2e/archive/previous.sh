@@ -43,6 +43,7 @@ note_moment() {
     post_lines 1 /txn "{\"key\":\"$1/b\",\"value\":\"1\"}" '{"key":"shared","delete":true}'
     equals "$1: a transaction succeeds" 200 "$status"
     check "$1: a key is overwritten" ctl put shared "$1"
+    check "$1: values of all kinds are written" put_samples 1 kinds "$1"
     save "$1"
     revisions[$1]=$revision
     eventually "$1: the changes are archived" 10 has_archived "$revision"
@@ -53,12 +54,14 @@ run "$old/raftd" 1
 run "$old/raftd" 2 -join "localhost:$(port 1)"
 run "$old/raftd" 3 -join "localhost:$(port 1)"
 eventually "all three have a vote" 10 has_voters "$(port 1)" 3
+# This learner is not upgraded, so no format upgrade prevents the return, however slow the test is.
+run "$old/raftd" 4 -join "localhost:$(port 1)" -learner
 raftctl=$old/raftctl start_archiver -command ./upload
 eventually "the previous release takes a base" 10 has_bases 1
 note_moment before 7
 
 change_to "$new"
-equals "all members run this release" 3 "$(ctl status | grep -c " $("$raftd" -version | awk '{ print $2; exit }') ")"
+equals "all voters run this release" 3 "$(ctl status | grep -c " $("$raftd" -version | awk '{ print $2; exit }') ")"
 note_moment upgraded 8
 check "a further key separates that revision from the change of users" ctl put separator 1
 check "a user is added" ctl user add web write:app/ -out web.token
@@ -71,7 +74,7 @@ change_to "$old"
 note_moment returned 10
 end_archiver TERM
 every_acked_is_found_everywhere
-equals "all members run the previous release" 3 "$(ctl status | grep -c " $last_release ")"
+equals "all members run the previous release" 4 "$(ctl status | grep -c " $last_release ")"
 
 check "the files have each change once" has_each_change_once
 for place in "$archive" bucket; do

@@ -180,6 +180,22 @@ with_clock start_saving 1 -backup-keep 2 -backup-every 1h
 eventually "a request does not delay the schedule" 10 has "9:5 10:5 11:5"
 stop 1
 
+# ---- compressed values ----
+
+# The store's hash covers the compressed bytes, and that of a backup the plain ones.
+start_saving 1 -backup-keep 2
+check "values of all kinds are written" put_samples 1 kinds first
+eventually "and are in a backup" 10 has_any '-k9-*'
+check "it looks again" has_checked_again 1
+before=$(files)
+check "and again" has_checked_again 1
+check "and a third time" has_checked_again 1
+equals "an unchanged store with compressed values gets no further backup" "$before" "$(files)"
+serial=$(summary | sed 's/.* //; s/:.*//')
+http POST 1 /v3/lease/grant -d '{"TTL":3600}'
+eventually "but it gets one after a change without a revision" 10 has_any "-n$((serial + 1))-*"
+stop 1
+
 # ---- a cluster that has formed again, under the same name ----
 
 before=$(files)

@@ -120,5 +120,5 @@ equals "configure refuses old libraries" 1 $?
 matches "configure names the versions needed and found" \
     'needs libssl 3.0.0 or later \(found 1.1.1\), libnghttp2 1.52 or later \(found 1.33.0\)\.' "$output"
 matches "configure advises installing only the absent libraries" \
-    ' liblmdb-dev libxxhash-dev libcrypt-dev libyaml-dev libjansson-dev libpcre2-dev check$' "$output"
+    ' liblmdb-dev libxxhash-dev liblz4-dev libcrypt-dev libyaml-dev libjansson-dev libpcre2-dev check$' "$output"
 finish

@@ -8,9 +8,8 @@ use_memory
 
 # lines PREFIX COUNT BYTES
 lines() {
-    awk -v prefix="$1" -v count="$2" -v bytes="$3" 'BEGIN {
-        for (value = "x"; length(value) < bytes; value = value value);
-        for (i = 0; i < count; i++) printf "{\"key\":\"%s%06d\",\"value\":\"%s\"}\n", prefix, i, substr(value, 1, bytes)
+    text_noise "$3" | awk -v prefix="$1" -v count="$2" '{
+        for (i = 0; i < count; i++) printf "{\"key\":\"%s%06d\",\"value\":\"%s\"}\n", prefix, i, $0
     }'
 }
 

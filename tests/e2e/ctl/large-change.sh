@@ -46,7 +46,7 @@ start "$follower" -name "kv$follower" -cluster "$RAFTCTL_SERVERS" -max-db-size $
 eventually "the member is back" 20 is_whole
 check "and has them, too" cmp original <(ctl get -prefix big/ -servers "$(at "$follower")")
 
-for i in $(seq $((limit >> 20))); do head -c 1M /dev/zero | tr '\0' x >"files/full-$i"; done
+for i in $(seq $((limit >> 20))); do text_noise $((1 << 20)) >"files/full-$i"; done
 gives 3 'no space left' apply -prefix big/ files -yes -in-parts
 [ $limit -gt $((60 << 20)) ] || check "what does not fit changes nothing" cmp original <(ctl get -prefix big/)
 finish

@@ -149,7 +149,7 @@ gives 0 '-old.*\+new' history -revision "$replaced" -diff -show-secrets
 
 # ---- members ----
 
-gives 0 "cluster +[0-9]+.*format +8.*store +9006 keys, .*history .*from revision $replaced of" info "$follower"
+gives 0 "cluster +[0-9]+.*format +9.*store +9006 keys, .*history .*from revision $replaced of" info "$follower"
 gives 0 '^\{"status":\{.*"cluster":\{.*"members":' info -json
 gives 0 $'\nraftd_has_leader 1\n' metrics "$(at 2)"
 gives 0 "^$(at 1) is ready.$(at 2) is ready.$(at 3) is ready$" ready

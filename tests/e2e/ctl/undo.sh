@@ -154,7 +154,7 @@ for n in 1 2 3; do rm -r "node.$n"; done
 start_named -max-db-size 16M
 for size_and_count in '4000 2200' '900 10000'; do
     read -r size count <<<"$size_and_count"
-    fill k/ "$count" "$(printf "%${size}s" | tr ' ' x)"
+    fill k/ "$count" "$(text_noise "$size")"
     gives 0 "Deleted $count keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$" del -prefix k/ -yes
     gives 0 "Done: $count restored" undo "${said##* }" -yes
     gives 0 '' put k/more v

@@ -1,4 +1,5 @@
 """Runs the cases of a file for run_cases of lib.sh, which names the members in the environment."""
+import base64
 import contextlib
 import faulthandler
 import http.client
@@ -58,6 +59,11 @@ def until(condition):
         assert time.monotonic() < end, "the time is over"
         time.sleep(0.05)
     return result
+
+
+def noise(size):
+    """Text that the server cannot compress, for a case that depends on the stored size of a value."""
+    return base64.b64encode(random.randbytes(size))[:size]
 
 
 def own_megabytes(pid):

@@ -91,6 +91,13 @@ first_version=$(dpkg-deb -f "${first_packages[0]}" Version | cut -d + -f 1)
 eventually "they run $first_version" 10 has_versions "$first_version"{,,}
 begin_load
 
+# A member can return only before the format upgrade, which follows that of the last member.
+check "gamma tries the new packages" install_on gamma "$package" "$client"
+eventually "and runs them beside the others" 30 has_versions "$first_version" "$first_version" "$version"
+check "it returns to the first packages" install_on gamma "${first_packages[@]}"
+eventually "and runs those" 30 has_versions "$first_version"{,,}
+await_cluster "all are ready for the upgrade"
+
 cp "$package" . # beside the earlier package, which the upgrade must not choose
 type_example roll
 type_example upgrade
@@ -100,9 +107,7 @@ for host in "${hosts[@]}"; do
 done
 lacks "dpkg's conffile is unchanged" /etc/ on alpha dpkg --verify raftd
 
-check "gamma returns to the first packages" install_on gamma "${first_packages[@]}"
-eventually "and runs them beside the others" 30 has_versions "$version" "$version" "$first_version"
-check "it gets both new packages" install_on gamma "$package" "$client"
+check "gamma gets both new packages" install_on gamma "$package" "$client"
 check "and gets them again, without a question" install_on gamma "$package" "$client"
 check "which has restarted the service" runs_installed_program gamma
 await_cluster "all are ready"

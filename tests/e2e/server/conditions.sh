@@ -58,7 +58,7 @@ matches "others do not learn which" 'probably a mistake; an administrator can se
 cp users.good users
 eventually "a corrected permission ends that" 10 has_none
 
-printf 'web hidden\xff sha256:%064d\n' 1 >>users
+printf 'web hidden\x01 sha256:%064d\n' 1 >>users
 shows users_file_refused '^warning: a: .*would prevent the next start; correct it: users:3: unknown permission hidden\? '
 matches "the last line and the exit status stay" '^0 can lose 0 more members$' "$status ${said##*$'\n'}"
 matches "info has it" users_file_refused "$("$raftctl" info)"
@@ -113,7 +113,7 @@ export RAFTD_MAX_DB_SIZE=16M RAFTD_SECRET=secret
 rm -r node.1
 RAFTCTL_SERVERS=localhost:$(port 1)
 start_cluster 3
-head -c 200000 /dev/zero >value
+noise 200000 >value
 keys=0
 
 put_one() {

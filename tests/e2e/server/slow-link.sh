@@ -11,7 +11,7 @@ times() {
 }
 # fill LAST: writes a store of that many KB.
 fill() {
-    head -c 1000 /dev/zero | tr '\0' v >"$dir/value"
+    noise 1000 >"$dir/value"
     equals "$1 writes are taken" "$1" "$(put_many 1 fill 1 "$1" "$dir/value")"
 }
 

@@ -18,7 +18,7 @@ links=($!)
 "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$(port 3)" 127.0.0.3 "$(port 3)" 1e9 &
 links+=($!)
 helpers=("${links[@]}")
-head -c 1000 /dev/zero | tr '\0' v >"$dir/value"
+noise 1000 >"$dir/value"
 start 1 "${limits[@]}"
 eventually "member 1 is ready" 10 ready 1
 start 2 "${limits[@]}" -join "localhost:$(port 1)"

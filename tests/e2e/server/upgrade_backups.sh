@@ -43,7 +43,8 @@ recovers() {
     rm -rf "$dir/node.2" && mv "$asset/node.2" "$dir"
     check "raftd recover takes a directory of the release" "$raftd" recover -force-new-cluster "$dir/node.2"
     run "$raftd" 2
-    [ "$format" -ge $window_format ] || check "the member upgrades its format before it is ready" shows 2 '"format":8'
+    [ "$format" -ge $window_format ] ||
+        check "the member upgrades its format before it is ready" shows 2 "\"format\":$newest_format"
     cp "$asset/acked.load" "$dir"
     check "it has all acknowledged writes" every_acked_is_found 2
     has_keys 2

@@ -89,14 +89,14 @@ upgrades() {
     for n in 1 3; do
         eventually "member $n is ready" 30 ready $n
         [ "$format" -ge $window_format ] ||
-            check "with the new format, although member 2 is down" shows $n '"format":8'
+            check "with the new format, although member 2 is down" shows $n "\"format\":$newest_format"
     done
     check "member 3 has got a snapshot" logged 3 'installed snapshot'
     answers PUT 3 '/db/timed?ttl=1h' 201 -L -d 1
     launch 2
     eventually "member 2 is ready" 30 ready 2
     [[ $format -ne $window_format || -z $short ]] || return 0 # the leader waits for a minute
-    eventually "the cluster has the new format" 30 shows 2 '"format":8'
+    eventually "the cluster has the new format" 30 shows 2 "\"format\":$newest_format"
 }
 
 has_all_data() {

@@ -28,6 +28,8 @@ noise 100000 >"$dir/value"
 start_cluster 3
 for i in $(seq 40); do put 1 "key-$i" "$dir/value" >>"$dir/codes"; done
 prints_nothing "all writes succeed" sed 's/20[0-9]//g' "$dir/codes"
+check "so do those of other kinds of values" put_samples 1 kept first
+check "and of further keys" put_samples 1 deleted first
 
 # One disk: the leadership goes to a member with space, and stays there.
 first=$(leader)
@@ -37,6 +39,7 @@ second=$(leader)
 matches "it logged the reason" "little space is left" "$(cat "$dir/node.$first.log")"
 matches "handed over, not merely given up" "INFO.*(transfer|hand)" "$(grep -iE 'transfer|hand' "$dir/node.$first.log" | tail -n 1)"
 check "writes go on" taken "$first" after-first
+check "with values of all kinds" put_samples "$first" kept second
 term=$(term_of "$second")
 sleep 3
 equals "the member with disk space stays the leader" "$term" "$(term_of "$second")"
@@ -60,6 +63,11 @@ done
 lead=$(leader)
 answers PUT "$lead" /db/empty 507 --data-binary ""
 answers POST "$lead" /db/empty 507
+for kind in "${sample_kinds[@]}"; do
+    answers PUT "$lead" "/db/kept/$kind" 507 --data-binary "@$(sample_file "$kind" first)"
+    answers DELETE "$lead" "/db/deleted/$kind" 204
+done
+for n in 1 2 3; do check "member $n returns values of all kinds" has_samples $n kept second; done
 for i in $(seq 40); do
     code=$(curl -s -L -m "$patience" -o /dev/null -w '%{http_code}' -X DELETE "localhost:$(port 1)/db/key-$i")
     [ "$code" = 204 ] || not_ok "delete $i on full disks: $code"
@@ -80,9 +88,11 @@ for n in 1 2 3; do
     eventually "member $n is ready" 10 ready $n
     check "and takes writes" taken $n "last-$n"
 done
+check "also of all kinds" put_samples 1 kept third
 for n in 1 2 3; do kill9 $n; done
 for n in 1 2 3; do start $n; done
 for n in 1 2 3; do eventually "member $n starts again" 15 ready $n; done
+for n in 1 2 3; do check "member $n has the values of all kinds" has_samples $n kept third; done
 answers GET 1 /db/again 200
 check "the value is whole" cmp -s "$dir/value" "$dir/body"
 finish

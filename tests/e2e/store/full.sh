@@ -36,9 +36,12 @@ overwrite() {
     yes same | head -n $(($2 + 1)) | each PUT "$1" | tail -n +2 | sort | uniq -c | awk '{ print $1, $2 }'
 }
 
-# fill_and_check N NAME: fills the space of a member; reads and deletes must still succeed.
+# fill_and_check N NAME: fills the space of a member; reads and deletes must still succeed. Sets
+# `taken` to the number of values that fit.
 fill_and_check() {
-    local n=$1 name=$2 taken more i
+    local n=$1 name=$2 more i kind
+    eventually "$name: values of all kinds are written" 10 put_samples "$n" kinds first
+    check "$name: and overwritten" put_samples "$n" kinds second
     taken=$(write_until_full "$n" "$name")
     # A refusal makes the log return its free pages in the background, so a retry can succeed.
     for ((i = 0; i < 5; i++)); do
@@ -52,11 +55,29 @@ fill_and_check() {
     check "$name: the value is whole" cmp -s "$dir/value" "$dir/body"
     answers GET "$n" "/db/$name-$((taken + 1))" 404
     answers GET "$n" /livez 200
+    check "$name: the values of all kinds are whole" has_samples "$n" kinds second
+    for kind in "${sample_kinds[@]}"; do
+        answers DELETE "$n" "/db/kinds/$kind" 204
+    done
     for ((i = 1; i <= 4; i++)); do
         answers DELETE "$n" "/db/$name-$i" 204
     done
     answers GET "$n" "/db/$name-1" 404
     seq -f "$name-%g" 5 "$taken" | each DELETE "$n" >/dev/null
+}
+
+# fill_with_compressible N NAME MIB: the same, with values of which more than MIB MiB must fit.
+fill_with_compressible() {
+    mv "$dir/value" "$dir/incompressible"
+    { sample large && head -c 400000 /dev/zero; } >"$dir/value"
+    fill_and_check "$1" "$2"
+    check "$2: their plain size exceeds the space" [ $((taken * $(stat -c %s "$dir/value"))) -gt $(($3 << 20)) ]
+    mv "$dir/incompressible" "$dir/value"
+}
+
+# written_by N: prints the bytes that this member has written to files.
+written_by() {
+    sed -n 's/^wchar: //p' "/proc/${pids[$1]}/io"
 }
 
 noise 262144 >"$dir/value"
@@ -69,6 +90,7 @@ kill9 1
 start 1 -max-db-size 16M
 eventually "it starts again" 10 ready 1
 answers GET 1 /db/store-again 200
+fill_with_compressible 1 compressed-store 16
 
 start 3
 eventually "a member whose files may not grow at will is ready" 5 ready 3
@@ -100,6 +122,33 @@ if may_mount; then
     check "the value is whole" cmp -s "$dir/value" "$dir/body"
     stop 2
     equals "and stops in an orderly way" 0 "$exit_status"
+    rm -r "$dir"/node.2/*
+
+    start 2
+    eventually "a new member on that disk is ready" 5 ready 2
+    fill_disk 2 16000
+    fill_with_compressible 2 compressed-disk 40
+    stop 2
+    check "its directory is sound" "$raftd" verify "$dir/node.2"
+    rm -r "$dir"/node.2/*
+
+    # A backup has plain values, so it can exceed the disk although the store is small.
+    start 2
+    eventually "a new member on that disk is ready" 5 ready 2
+    head -c 1000000 /dev/zero >"$dir/zeros"
+    equals "it takes more zeros than the disk has bytes" "45 5" \
+        "$(put_many 2 many 1 45 "$dir/zeros") $(put_many 2 few 1 5 "$dir/zeros")"
+    answers GET 2 "/history/?limit=1" 200 # it waits for the store's commit
+    before=$(written_by 2)
+    for form in octet-stream x-ndjson; do
+        answers GET 2 /backup 507 -H "Accept: application/$form"
+    done
+    check "the refused backups have not filled the disk" [ $(($(written_by 2) - before)) -lt 5000000 ]
+    answers DELETE 2 "/db/?prefix=many-" 200
+    before=$(written_by 2)
+    answers GET 2 /backup 200
+    check "one that fits is written to it" [ $(($(written_by 2) - before)) -gt 5000000 ]
+    stop 2
     rm -r "$dir"/node.2/*
 
     # raftd can reuse the space that it has filled itself: old log entries, and pages of deleted

@@ -18,11 +18,13 @@ keys=40
 clients=4
 
 # The script: operation i sets key i mod 40 to a unique value, or deletes it (each seventh). Every
-# 25th value is large. Each key has one client, which sends one request after the other.
+# 25th value is long, and these take turns at being stored in each form. Each key has one client,
+# which sends one request after the other.
+long_kinds=(random large repetitive)
 mkdir "$dir/values"
 for ((i = 1; i <= operations; i++)); do
     printf 'value %d\n' $i >"$dir/values/$i"
-    [ $((i % 25)) -ne 0 ] || head -c 40000 /dev/zero | tr '\0' x >>"$dir/values/$i"
+    [ $((i % 25)) -ne 0 ] || sample "${long_kinds[i / 25 % 3]}" >>"$dir/values/$i"
 done
 for ((i = 1; i <= operations; i++)); do
     {

@@ -8,10 +8,10 @@ begin 5
 keys=(a/{00..16})
 for n in {00..15}; do keys+=("a/x$n$(printf -- '-%.0s' {1..241})"); done
 keys+=("a/x07$(printf 'a%.0s' {1..235})" "a/x07$(printf 'b%.0s' {1..235})")
-printf 'v%.0s' {1..1500} >"$dir/value"
+text_noise 1500 >"$dir/value"
 
 has_all() { # N
-    [ "$(listing "$1" a/ | grep -c '"value":"v\{1500\}"')" = ${#keys[@]} ]
+    [ "$(listing "$1" a/ | grep -cF "\"value\":\"$(<"$dir/value")\"")" = ${#keys[@]} ]
 }
 
 start_cluster 3

@@ -143,15 +143,28 @@ power_on() {
 
 # ---- load ----
 
-# The value of key R-I: the key, and usually some more bytes.
-value_of='function value_of(key, i) { return key substr(filling, 1, i % 50 == 0 ? 9000 : i % 7 * 30) }
-    BEGIN { for (filling = "x"; length(filling) < 9000;) filling = filling filling }'
+# The value of key R-I: the key, and usually some more bytes. Most values are small. Each batch also
+# has compressible and incompressible ones, which are stored in less and in more than 32 KiB.
+text_noise 34000 >"$dir/noise"
+value_of='function value_of(key, i) {
+        if (i == 200) return key noise noise
+        if (i == 75) return key noise
+        if (i % 100 == 50) return key substr(noise, 1, 9000)
+        return key substr(filling, 1, i % 100 == 25 ? 9000 : i % 7 * 30)
+    }
+    BEGIN {
+        for (filling = "x"; length(filling) < 9000;) filling = filling filling
+        getline noise <(ENVIRON["E2E_DIRECTORY"] "/noise")
+    }'
 
 # create_drafts NAME MEMBERS: creates the keys of a batch, so that its writes are updates, which a
-# store queues. A draft that arrives late has no effect.
+# store queues. A draft that arrives late has no effect. The last one is large, so that its update
+# passes a value to the history.
 create_drafts() {
-    timeout --foreground 30 curl -sL -Z --parallel-max 16 -m 10 -X PUT -H 'If-None-Match: *' -d draft \
-        "http://localhost:$(port $((RANDOM % $2 + 1)))/db/$1-[1-200]" >/dev/null 2>&1
+    local url create=(-sL -m 10 -X PUT -H 'If-None-Match: *')
+    url=http://localhost:$(port $((RANDOM % $2 + 1)))/db/$1
+    timeout --foreground 30 curl -Z --parallel-max 16 "${create[@]}" -d draft "$url-[1-199]" \
+        --next "${create[@]}" -d "@$dir/noise" "$url-200" >/dev/null 2>&1
 }
 
 # write_batch NAME MEMBERS: writes 200 keys through all members in turn; each acknowledged one is a
@@ -212,8 +225,8 @@ has_all() {
     awk -F'"' "$value_of"'
         NR == FNR { expected[$0] = 1; next }
         {
-            if ($10 == "draft") next
             i = $4; sub(/.*-/, "", i)
+            if ($10 == (i == 200 ? noise : "draft")) next
             if ($10 != value_of($4, i)) { print "# wrong: " substr($0, 1, 80); bad = 1 }
             delete expected[$4]
         }

@@ -15,9 +15,9 @@ has_drained() {
     [ "$(queued "$1")" = 0 ]
 }
 
-# write_all LETTER SIZE
+# write_all LETTER SIZE: the value begins with that letter, twice.
 write_all() {
-    head -c "$2" /dev/zero | tr '\0' "$1" >"$dir/value"
+    { printf %s "$1$1" && text_noise $(($2 - 2)) "$1"; } >"$dir/value"
     equals "all keys get the value $1" $keys "$(put_many 1 key 1 $keys "$dir/value")"
 }
 

@@ -5,7 +5,8 @@
  * after the other in a stream. The stream is cut into pieces of one page, each under its number.
  * So a walk over the rows reads no values, and the history never needs adjacent free pages. From
  * format 7 on, while the disk has space, several whole pieces are joined in one value, under the
- * number of the last. The disk then writes them with one request.
+ * number of the last. The disk then writes them with one request. An old record may refer to a
+ * large value, which is not in the stream (kv_values.h).
  *
  * A row has a checksum of its own bytes, and an old record its hash. Offsets in the stream, like
  * the rows that are left below the compact revision, differ between members. */
@@ -215,10 +216,20 @@ static enum err find_piece(const struct source *from, uint64_t number, struct vi
     return 0;
 }
 
+/* A view of the value would not outlast the writes of an undo. */
+static void copy_large_value(struct record *r, struct bytes *buffer)
+{
+    bytes_reset(buffer);
+    bytes_append(buffer, r->value.data, r->value.size);
+    CHECK(!buffer->overflow);
+    r->value = bytes_view(buffer);
+}
+
 static enum err read_old(const struct source *from, struct view key, struct history_old old, struct bytes *buffer,
                          struct record *out)
 {
     const size_t piece_size = piece_size_of(from);
+    const struct kv_values values = {.env = from->env, .txn = from->txn, .reader = from->reader};
     MDB_val stored;
 
     CHECK(old.revision != 0);
@@ -237,8 +248,10 @@ static enum err read_old(const struct source *from, struct view key, struct hist
         CHECK(!buffer->overflow);
     }
     stored = env_val(bytes_view(buffer));
-    if (kv_record_split(key, &stored, out) != 0 || out->revision != old.revision)
+    if (kv_record_read(&values, key, &stored, out) != 0 || out->revision != old.revision)
         return ERR_CORRUPT;
+    if (out->value_id != 0)
+        copy_large_value(out, buffer);
     return 0;
 }
 
@@ -263,8 +276,8 @@ void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const 
 
         kv_record_encode_head(old, old_hash, &head);
         bytes_append(&w->held_stream, head.bytes, head.size);
-        bytes_append(&w->held_stream, old->value.data, old->value.size);
-        placed.old.size = (uint32_t)(head.size + old->value.size);
+        bytes_append(&w->held_stream, head.value.data, head.value.size);
+        placed.old.size = (uint32_t)(head.size + head.value.size);
     }
     *sink.stream_end += placed.old.size;
 
@@ -472,7 +485,7 @@ static enum err read_old_in_read_txn(void *context, struct view key, struct hist
     env_work_begin(from.env);
     err = read_old(&from, key, old, buffer, out);
     env_work_end(from.env);
-    return err == 0 ? spend(t, KV_ROW_WORK + old.size) : err;
+    return err == 0 ? spend(t, KV_ROW_WORK + MAX(old.size, record_plain_size(out))) : err;
 }
 
 struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t)

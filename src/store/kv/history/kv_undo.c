@@ -22,6 +22,7 @@
 #include "base/mutants.h"
 #include "store/kv/history/kv_history.h"
 #include "store/kv/history/kv_walk.h"
+#include "wire/compression.h"
 
 /* For the space that a record takes. Entries name bounds in these bytes, so they belong to the
  * format. */
@@ -219,7 +220,7 @@ static bool is_as_then(const struct undone_key *k)
 {
     if (k->then.ttl_ms != k->now.ttl_ms || k->then.lease != k->now.lease)
         return false;
-    return record_exists(&k->then) == record_exists(&k->now) && view_equal(k->then.value, k->now.value);
+    return record_exists(&k->then) == record_exists(&k->now) && compression_values_equal(&k->then, &k->now);
 }
 
 static void list_row(struct undoing *u)
@@ -265,7 +266,8 @@ static enum err change_key(struct undoing *u, const struct undone_key *k)
         return 0;
     if (!record_exists(&k->then))
         return kv_applying_erase(u->applying, k->key, &k->now);
-    return kv_applying_set(u->applying, &k->now, (struct record){.key = k->key, .value = k->then.value});
+    return kv_applying_set(u->applying, &k->now,
+                           (struct record){.key = k->key, .value = k->then.value, .plain_size = k->then.plain_size});
 }
 
 static enum err find_now(struct undoing *u, struct record *out)

@@ -32,7 +32,7 @@ static uint64_t limit_of(const struct kv_store *s)
     const uint64_t left_in_quota = quota - MIN(s->committed, quota);
     const uint64_t useful = MIN(KV_QUEUE_STORE_FACTOR * s->committed, KV_QUEUE_MAX);
 
-    if (s->state.metadata.format < FORMAT_PACKED)
+    if (s->state.metadata.format < FORMAT_QUEUED)
         return 0;
     const uint64_t free_space = MIN(left_in_quota, kv_spare_space(s));
     return MIN(free_space / KV_QUEUE_SPACE_PART, useful);
@@ -95,17 +95,14 @@ static bool can_be_queued(const struct kv_store *s, const struct key_change *cha
 {
     const struct kv_base *base = &s->open.base;
     const bool has_row = s->open.keys.at.has_row;
-    const bool is_update = has_row && change->kind == KEY_SET;
 
-    if (!is_update && s->state.metadata.format < FORMAT_QUEUED)
-        return false;
     if (has_row && (base->hash == 0 || base->revision == 0)) /* 0 would be read as "no base" */
         return false;
     /* A renewal, or a second write in one entry, keeps the row's revision. If it were queued, a
      * later write could make the row equal the base again, and so revive an obsolete record. */
     if (change->record.revision <= base->revision)
         return false;
-    return MAX(base->value_size, change->record.value.size) <= KV_QUEUE_VALUE_MAX;
+    return MAX(base->value_size, change->record.value.size) <= LARGE_VALUE_BYTES;
 }
 
 static void count(struct queue_totals *totals, struct view key, size_t value_size)
@@ -126,7 +123,7 @@ static enum err queue_put(struct kv_store *s, const struct record *r)
         effect = (struct queue_effect){.kind = QUEUE_UPDATE, .base.hash = s->open.base.hash};
     else
         count(&s->open.state.queue.created, r->key, head.size + r->value.size);
-    return queue_append(&s->open.queue, r->key, effect, view_of(head.bytes, head.size), r->value);
+    return queue_append(&s->open.queue, r->key, effect, view_of(head.bytes, head.size), head.value);
 }
 
 /* The keys from a given key on, or those before it. */
@@ -238,7 +235,7 @@ static enum err queue_unless_full(struct kv_store *s, const struct key_change *c
     return queue_deletion(s, change->record.key);
 }
 
-enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
+enum err kv_queue_write(struct kv_store *s, const struct key_change *change, uint64_t *offered_weight)
 {
     const struct record *r = &change->record;
     const uint64_t weight = kv_queue_weight(QUEUE_RECORD_HEAD + r->key.size + RECORD_HEAD + r->value.size, 1);
@@ -249,8 +246,10 @@ enum err kv_queue_write(struct kv_store *s, const struct key_change *change)
 
     if (is_in_run || !can_be_queued(s, change)) {
         s->open.direct_weight += weight;
+        *offered_weight = 0;
         return write_directly(s, change);
     }
     s->open.offered_weight += weight;
+    *offered_weight = weight;
     return queue_unless_full(s, change);
 }

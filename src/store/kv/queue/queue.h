@@ -9,9 +9,9 @@
  * the key in the table, including the merge, makes it obsolete. Only a creation could become
  * current again, so a deletion in the table withdraws it with a queued cancellation.
  *
- * The queue is a table in the store's file, and is committed together with the other tables. It has
- * updates from FORMAT_PACKED on, and all changes from FORMAT_QUEUED on. Its content differs between
- * members, and no hash or dump depends on it.
+ * The queue is a table in the store's file, and is committed together with the other tables. It is
+ * used from FORMAT_QUEUED on; FORMAT_PACKED may have left updates in it. Its content differs
+ * between members, and no hash or dump depends on it.
  *
  * These invariants hold after each commit and after a restart. Q1 to Q4 concern only memory, and
  * hold whatever the file contains. queue_versions_check verifies them.

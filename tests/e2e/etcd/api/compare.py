@@ -4,7 +4,8 @@ members of raftd, through the JSON gateway, and compares every answer and every 
 
 A round has watches, which begin in the past, the present or the future, and requests. Between rounds it
 compacts, or prints "stop" or "kill9" and the numbers of members, and reads a line when compare.sh has
-restarted them.
+restarted them. After the rounds, it sends each kind of value through each call that returns or compares
+values, and leaves those values for the snapshot of compare.sh.
 
 Revisions of raftd have gaps, so each is translated to the one that etcd gave the same write. A read or a
 watch also names revisions within the gaps."""
@@ -20,6 +21,7 @@ import sys
 REVISIONS = {"revision", "create_revision", "mod_revision", "start_revision", "min_mod_revision", "max_mod_revision",
              "min_create_revision", "max_create_revision", "compact_revision"}
 KEYS = [b"a", b"a/1", b"a/2", b"a/3", b"a0", b"b", b"b\0", b"c\xff", b"d", b"\0", b"\xff\xff"]
+SHORT_VALUES = [b"", b"x", b"y", b"\0\xff" * 100]
 LEASES = [1, 2, 2 ** 63 - 1, -7]
 KEY_MAX = 4096
 STANDING = [{"key": b"\0", "range_end": b"\0", "prev_kv": True}, {"key": b"a/2"},
@@ -39,6 +41,20 @@ def long_keys(rng):
     sizes = [64, 480, 481, KEY_MAX, rng.randint(482, 520), rng.randint(900, 1030), rng.randrange(1031, KEY_MAX)]
     return ([stem[:size] for size in sizes] + [stem[:size - 1] + rng.choice([b"\1", b"b"]) for size in sizes]
             + [b"\xff" * 480 + (1).to_bytes(8, "big"), b"\xff" * KEY_MAX])
+
+
+def long_values(rng):
+    """Values that raftd compresses, and values that it cannot. In either group, some are stored apart from their
+    keys, because they take more than 32 KiB. They begin alike, so a comparison must go far into them."""
+    noise = rng.randbytes(100_000)
+    compressible = [noise[:2000] + b"a" * 2000, noise[:2000] + b"ab" * 1000, noise[:10] + b"a" * 200_000,
+                    noise + b"a" * 100_000]
+    return compressible + [noise[:4000], noise]
+
+
+def neighbours(value):
+    """The value itself, and others that differ from it only at the end."""
+    return [value, value[:-1], value + b"\0", value[:-1] + b"\0", value[:-1] + b"\xff"]
 
 
 def holds(request, key):
@@ -72,6 +88,7 @@ class Requests:
     def __init__(self, seed):
         self.random = random.Random(seed)
         self.all_keys = KEYS + long_keys(self.random)
+        self.long_values = long_values(self.random)
         self.present = 1  # revisions are etcd's
         self.compacted = 1
 
@@ -97,7 +114,7 @@ class Requests:
         return {"key": key, **self.some(ranges, range_end=self.key())}
 
     def value(self):
-        return b64(self.random.choice([b"", b"x", b"y", b"\0\xff" * 100]))
+        return b64(self.random.choice(self.long_values if self.random.random() < 0.15 else SHORT_VALUES))
 
     def range(self):
         request = {**self.keys(0.7), **self.some(0.3, limit=self.random.randint(-1, 3)),
@@ -334,6 +351,46 @@ class Comparison:
             self.events[revision_of(event)].append(event)
         self.watched = self.requests.present
 
+    def succeeds(self, path, request):
+        """An error that both servers return would compare no value."""
+        answer = self.ask(path, request)
+        if "code" in answer:
+            sys.exit(f"{path} fails in both servers: {answer}")
+
+    def read_values(self, keys, revision):
+        by_value = [{"sort_target": "VALUE", "sort_order": order} for order in ("ASCEND", "DESCEND")]
+        for options in {}, {"keys_only": True}, *by_value, {**by_value[0], "keys_only": True, "limit": 3}:
+            self.succeeds("kv/range", {**keys, "revision": revision, **options})
+
+    def use_value(self, key, value):
+        put, read = {"key": key, "prev_kv": True}, {"request_range": {"key": key}}
+        self.succeeds("kv/put", {**put, "value": b64(value)})
+        self.succeeds("kv/put", {**put, "ignore_value": True})
+        for other, result in itertools.product(neighbours(value), ["EQUAL", "GREATER", "LESS", "NOT_EQUAL"]):
+            compare = [{"key": key, "target": "VALUE", "result": result, "value": b64(other)}]
+            self.succeeds("kv/txn", {"compare": compare})
+            self.succeeds("kv/txn", {"compare": compare, "success": [{"request_put": {"key": b64(b"d")}}]})
+        self.succeeds("kv/txn", {"success": [read, {"request_put": {**put, "ignore_value": True}}, read]})
+        self.succeeds("kv/deleterange", put)
+        self.succeeds("kv/txn", {"success": [{"request_put": {**put, "value": b64(value)}}, read]})
+
+    def all_kinds_of_values(self):
+        """Each key gets two values in turn. A restart then leaves their history only in the stores."""
+        values = [b"small", *self.requests.long_values]
+        keys = {"key": b64(b"v/"), "range_end": b64(b"v0")}
+        first, revisions = self.requests.present + 1, []
+        for turn in values[1:] + values[:1], values:
+            live = self.open_watch({**keys, "prev_kv": True})
+            for number, value in enumerate(turn):
+                self.use_value(b64(b"v/%d" % number), value)
+            revisions.append(self.requests.present)
+            self.compare_watch(*live)
+            self.read_values(keys, 0)
+        self.restart("kill9", len(self.ports))
+        for revision in revisions:
+            self.read_values(keys, revision)
+        self.compare_watch(*self.open_watch({**keys, "prev_kv": True, "start_revision": first}))
+
     def restart(self, how, count):
         print(how, *self.random.sample(range(1, len(self.ports) + 1), count), flush=True)
         input()
@@ -351,6 +408,7 @@ def main(seed, rounds, etcd_port, *ports):
             comparison.compact()
         if number % 4 == 0 and number < int(rounds):
             comparison.restart(*next(restarts))
+    comparison.all_kinds_of_values()
     print("all agree;", ", ".join(f"{name}: {count}" for name, count in comparison.counts.items()), file=sys.stderr)
 
 

@@ -11,8 +11,8 @@ import signal
 import sys
 import time
 
-from cases import (PIDS, PORTS, TIMEOUT, await_ready, case, connect, follower, followers, frozen, leader, plain, run,
-                   same, status, until)
+from cases import (PIDS, PORTS, TIMEOUT, await_ready, case, connect, follower, followers, frozen, leader, noise, plain,
+                   run, same, status, until)
 from client import COMPACTED, MIB, Failure, Gateway, Grpc, below, fails, failure, fresh, puts
 
 DIR = pathlib.Path(os.environ["DIR"])
@@ -260,10 +260,10 @@ def a_new_cluster_is_watched_from_its_first_revision():
 @case()
 def a_full_store_raises_an_alarm_until_keys_are_deleted():
     c, p = Grpc(leader()), fresh()
-    fails(8, "mvcc: database space exceeded", lambda: [c.set(p + b"%d" % i, bytes(MIB // 4)) for i in range(500)])
+    fails(8, "mvcc: database space exceeded", lambda: [c.set(p + b"%d" % i, noise(MIB // 4)) for i in range(500)])
     same(until(lambda: c.alarm().alarms), [dict(memberID=status(leader())["id"], alarm="NOSPACE")])
     assert c.delete(**below(p)).deleted > 0
-    until(lambda: answered(c.set, p, bytes(MIB // 4)) and not c.alarm().alarms)
+    until(lambda: answered(c.set, p, noise(MIB // 4)) and not c.alarm().alarms)
 
 
 run()

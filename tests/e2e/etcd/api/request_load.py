@@ -4,11 +4,11 @@ import contextlib
 import os
 import socket
 
-from cases import PIDS, case, connect, leader, own_megabytes, plain, run, same, until
+from cases import PIDS, case, connect, leader, noise, own_megabytes, plain, run, same, until
 from client import MIB, Failure, Grpc, below, encode, puts, to_json
 
 PORT = leader()
-KEYS, VALUE = [b"t/%d" % i for i in range(90)], b"v" * 100000  # 8.6 MiB
+KEYS, VALUE = [b"t/%d" % i for i in range(90)], noise(100000)  # 8.6 MiB
 
 
 def lines(keys, value):
@@ -117,8 +117,9 @@ def transactions_at_the_gateway():
 
 @case()
 def sorted_ranges():
+    """The values are compressed, and the budget must count their plain size."""
     for part in range(2):
-        same(post("/txn", lines([b"r/%d/%d" % (part, i) for i in range(6000)], VALUE[:10000])), 200)
+        same(post("/txn", lines([b"r/%d/%d" % (part, i) for i in range(6000)], b"v" * 10000)), 200)
     at_once(8, call, "Range", encode("Range", dict(below(b"r/"), sort_target="MOD")))
 
 

@@ -3,7 +3,7 @@ import contextlib
 import json
 import os
 
-from cases import PORTS, await_ready, case, connect, follower, frozen, leader, plain, run, same, status, until
+from cases import PORTS, await_ready, case, connect, follower, frozen, leader, noise, plain, run, same, status, until
 from client import Gateway, Grpc, below, fresh
 
 MANY = 5000 if os.environ["SHORT"] else 100000
@@ -48,7 +48,7 @@ def running_watches_go_on_when_their_member_installs_a_snapshot(client):
 
         def is_beyond_the_log():
             revisions.extend([c.set(key, b"%d" % (len(revisions) + i)) for i in range(20)])
-            c.set(fresh(), bytes(1 << 20))  # more than is in flight to the member
+            c.set(fresh(), noise(1 << 20))  # more than is in flight to the member
             return status(first_port)["log_first"] > last + 400
 
         with frozen(port):

@@ -11,7 +11,7 @@ import re
 import socket
 import time
 
-from cases import PORTS, TIMEOUT, case, follower, followers, frozen, leader, plain, run, same, status, until
+from cases import PORTS, TIMEOUT, case, follower, followers, frozen, leader, noise, plain, run, same, status, until
 from client import Failure, Gateway, Grpc, below, encode, failure, fresh, grpc_path, puts, to_json
 
 DIR = os.environ["DIR"]
@@ -390,7 +390,7 @@ def a_hung_store_is_named(kind):
         prefix = fresh()
         Plain(port).ask("GET", "/history/?prefix=nothing")  # all before it is committed
         with hung(port):
-            Plain(port).set(prefix + b"new", bytes(300000))  # too large to be listed without a commit
+            Plain(port).set(prefix + b"new", noise(300000))  # too large to be listed without a commit
             if kind is Plain:
                 listing = threads.submit(Plain(port).ask, "GET", "/db/?prefix=" + prefix.decode())
             else:

@@ -7,6 +7,7 @@ SEED contains `shows`."""
 import collections
 import json
 
+from cases import noise
 from client import below
 
 Http = collections.namedtuple("Http", "method target body headers shows refused races",
@@ -15,7 +16,7 @@ Call = collections.namedtuple("Call", "method request shows refused races", defa
 
 KEY, VALUE, ROLE = b"kept/a", b"the-value", "kept-role"
 LEASE, OTHER_LEASE, NO_MEMBER = 77, 78, 99
-LARGE = b"v" * 150000
+LARGE = noise(75000) + b"v" * 75000  # it is compressed, and still large
 LINES = {"Accept": "application/x-ndjson", "Content-Type": "application/x-ndjson"}
 UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION, OUT_OF_RANGE = 2, 3, 5, 9, 11
 

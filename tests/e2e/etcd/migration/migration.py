@@ -314,7 +314,7 @@ def a_member_that_fails_a_check_does_not_count():
     with Cluster(3) as cluster:
         first, second, third = cluster
         for number in range(17):
-            succeeds(first.call, "put", key=b"large/%d" % number, value=bytes(MIB))
+            succeeds(first.call, "put", key=b"large/%d" % number, value=random.randbytes(MIB))
         first.stop(signal.SIGTERM)
         first.start(RAFTD, env={**os.environ, "RAFTD_MAX_DB_SIZE": "16M"})
         until(lambda: first.says("cannot take over: the data needs up to"))

@@ -27,7 +27,7 @@ refuses() { equals "it has $1 refusals" "$1" "$(grep -c ^refused: report)"; }
 
 real_etcd 1 "$(listing_of 1)" "${quick[@]}"
 eventually "etcd accepts a write" 20 at 1 put a b
-for n in 1 2 3 4 5 6; do repeat x 1000000 | at 1 put "large$n" >/dev/null; done
+for n in 1 2 3 4 5 6; do noise 1000000 "$n" | at 1 put "large$n" >/dev/null; done
 check "etcd grants a lease" at 1 lease grant 3600
 save 1
 kill -STOP "${pids[1]}" # it keeps its ports and locks, but changes no file
@@ -130,7 +130,7 @@ fi
 
 # ---- all problems in the data, in one run ----
 
-for n in {7..17}; do repeat x 1000000 | at 1 put "large$n" >/dev/null; done
+for n in {7..17}; do noise 1000000 "$n" | at 1 put "large$n" >/dev/null; done
 for key in a b; do at 1 put "$(repeat $key 5000)" v >/dev/null; done
 check "etcd adds a role with a long name" at 1 role add "$(repeat r 300)"
 at 1 role add short >/dev/null

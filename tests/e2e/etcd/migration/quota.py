@@ -2,7 +2,7 @@
 import itertools
 import re
 
-from cases import case, plain, run, same, until
+from cases import case, noise, plain, run, same, until
 from client import MIB, Failure
 from single import PORT, begin, begin_with_keys, etcd, raftd
 
@@ -26,7 +26,7 @@ def fill(client, key_size, value_size, lease=0, numbers=itertools.count()):
     try:
         for _ in range(1000):
             keys = [(b"%x" % next(numbers))[::-1].ljust(key_size, b".") for _ in range(count)]
-            client.txn(success=[{"request_put": {"key": key, "value": b"v" * value_size, "lease": lease}}
+            client.txn(success=[{"request_put": {"key": key, "value": noise(value_size), "lease": lease}}
                                 for key in keys])
     except Failure as error:
         return same(error.args, NO_SPACE)
@@ -40,7 +40,7 @@ def stays_writable(key_size, value_size, lease=0):
             client.grant(ID=lease, TTL=3600)
         fill(client, key_size, value_size, lease)
     with raftd(*FLAGS) as client:
-        client.set(b"new", b"v" * MIB)
+        client.set(b"new", noise(MIB))
         assert share_of_quota() < 0.8, share_of_quota()  # below the threshold of any alert
 
 

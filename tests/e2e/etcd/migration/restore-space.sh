@@ -12,7 +12,7 @@ make_snapshot() { # KEYS VALUE-BYTES
     keys=$1
     {
         echo '{"raftd_backup":1}'
-        seq -f "{\"key\":\"k/%07g\",\"value\":\"$(printf "%0$2d" 0)\"}" "$keys"
+        seq -f "{\"key\":\"k/%07g\",\"value\":\"$(noise "$2" | base64 -w 0 | cut -c "-$2")\"}" "$keys"
         echo "{\"count\":$keys}"
     } >backup
     rm -f snapshot.db

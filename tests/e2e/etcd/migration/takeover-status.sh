@@ -28,7 +28,7 @@ equals "-json has both" '[false,["m4"],["m1","takeover_waiting"]]' "$(status_of 
 
 if may_mount; then
     fallocate -l $(($(df -m --output=avail m1 | tail -n 1) - 16))M m1/filler
-    head -c 1000000 /dev/zero >value
+    noise 1000000 >value
     put_value() { at 2 put "$1" <value; }
     for n in {1..8}; do eventually "etcd grows meanwhile" 20 put_value "large$n"; done
     check "and commits its database" at 2 defrag

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import zlib
 
-from cases import TIMEOUT, case, plain, run, same, until
+from cases import TIMEOUT, case, noise, plain, run, same, until
 from client import MIB, Failure, Gateway, failure, puts
 from single import (CLUSTER, DATA, DB, DRAFT, ETCD, EVERYTHING, HOME, KEYS, MARKER, OWN, PASSWORDS, PEER_URL, PORT,
                     RAFTD, RAFTD_LOG, ROUNDS, UNUSED_URL, USERS, WAL, add_root, begin, begin_with_keys, command,
@@ -190,7 +190,7 @@ def several_segments_and_interrupted_imports():
     begin()
     with etcd() as client:
         for number in range(70):
-            client.set(b"%d" % (number % 20), bytes([number]) * MIB)
+            client.set(b"%d" % (number % 20), noise(MIB))
     first, second = sorted(WAL.glob("*.wal"))
     for segment, name, message in ((first, "hidden", "entries before index"),
                                    (second, f"{2:016x}{second.name[16:]}", "previous segment is missing")):

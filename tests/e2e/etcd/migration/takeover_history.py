@@ -9,7 +9,7 @@ import subprocess
 import time
 import zlib
 
-from cases import TIMEOUT, case, plain, run, same, until
+from cases import TIMEOUT, case, noise, plain, run, same, until
 from client import COMPACTED, MIB, Failure, Grpc, below, fails, puts
 from single import (CLUSTER, DATA, DB, ETCD, EVERYTHING, HOME, OWN, PEER_URL, PORT, RAFTD, RAFTD_LOG, ROUNDS,
                     UNUSED_URL, URL, begin, etcd, etcdctl, raftd, send_random, started)
@@ -247,8 +247,8 @@ def restarts_other_members_and_tools():
 def only_the_newest_revisions_fit():
     begin()
     with etcd() as client:
-        for number in range(100):
-            client.txn(success=puts(b"a", b"b", value=bytes([number]) * 1000))
+        for _ in range(100):
+            client.txn(success=puts(b"a", b"b", value=noise(1000)))
     past = Past()
     with environment(RAFTD_HISTORY_SIZE=str(HISTORY_SIZE)), raftd() as client:
         history = json.loads(plain(PORT, "GET", "/status").body)["history"]
@@ -256,7 +256,7 @@ def only_the_newest_revisions_fit():
         client.set(END)
         past.check(client, events_from(client, 1))
         assert "history_cut_for_size" not in raftctl("status"), "the age of imported changes is unknown"
-        until(lambda: client.set(b"a", bytes(HISTORY_SIZE // 8)) and "history_cut_for_size" in raftctl("status"))
+        until(lambda: client.set(b"a", noise(HISTORY_SIZE // 8)) and "history_cut_for_size" in raftctl("status"))
     assert "were not imported" in RAFTD_LOG.read_text()
 
 
@@ -266,13 +266,14 @@ def a_small_disk_shortens_the_history():
     if not disk.exists():
         return
     begin()
+    values = [noise(MIB) for _ in range(45)]
     with etcd(f"--wal-dir={HOME}/wal", stop=signal.SIGTERM) as client:
-        for number in range(45):
-            last = client.set(b"a", bytes([number]) * MIB)
+        for value in values:
+            last = client.set(b"a", value)
     shutil.copytree(DATA, disk / "data")
     with taken_over(f"--wal-dir={HOME}/wal", data=disk / "data") as client:
         assert 10 < events_from(client, 1) < last
-        same(client.get(b"a", revision=last - 1).value, bytes([43]) * MIB)
+        same(client.get(b"a", revision=last - 1).value, values[-2])
 
 
 @case()

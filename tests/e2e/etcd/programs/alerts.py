@@ -7,11 +7,11 @@ import sys
 import threading
 import urllib.parse
 
-from cases import PORTS, case, leader, plain, run, same, status, until
+from cases import PORTS, case, leader, noise, plain, run, same, status, until
 from client import Failure, Gateway, Grpc, below
 
 PROMETHEUS = int(os.environ.get("PROMETHEUS_PORT", 0))
-VALUE = bytes(60000)
+VALUE = noise(60000)
 # A busy machine raises these for a moment. The mixin waits for minutes before it believes them.
 BY_THE_CLOCK = "Slow.*|MemberDown|NoMajority"
 

@@ -7,7 +7,7 @@ import re
 import threading
 import time
 
-from cases import PORTS, case, follower, followers, frozen, leader, plain, run, same, status, until
+from cases import PORTS, case, follower, followers, frozen, leader, noise, plain, run, same, status, until
 from client import METHODS, Failure, Gateway, Grpc, encode, failure, fresh, to_json
 
 ETCD = int(os.environ["ETCD_PORT"])
@@ -117,7 +117,7 @@ def concurrent_puts_count_once():
     def write():
         client = Grpc(leader())
         for _ in range(200):
-            client.set(key, bytes(20000))
+            client.set(key, noise(20000))
 
     key, before = fresh(), total(leader(), "etcd_mvcc_put_total")
     writers = [threading.Thread(target=write) for _ in range(4)]
@@ -226,7 +226,7 @@ def peers_have_their_ids_traffic_and_round_trips():
         same(found, {frozenset([(label, hex_id(one))]) for one in followers()})
     sent = total(port, "etcd_network_peer_sent_bytes_total", To=hex_id(other))
     received = total(other, "etcd_network_peer_received_bytes_total", From=hex_id(port))
-    Grpc(port).set(fresh(), bytes(500000))
+    Grpc(port).set(fresh(), noise(500000))
     until(lambda: total(port, "etcd_network_peer_sent_bytes_total", To=hex_id(other)) > sent + 500000)
     until(lambda: total(other, "etcd_network_peer_received_bytes_total", From=hex_id(port)) > received + 500000)
     until(lambda: total(port, "etcd_network_peer_round_trip_time_seconds_sum", To=hex_id(other)) > 0)
@@ -240,7 +240,7 @@ def writes_count_as_flushes_commits_and_entries():
              "etcd_server_proposals_committed_total", "etcd_server_proposals_applied_total",
              "etcd_mvcc_db_total_size_in_bytes"]
     with growth(port, *names) as grown:
-        Grpc(port).set(fresh(), bytes(100000))
+        Grpc(port).set(fresh(), noise(100000))
         plain(port, "GET", "/history/?limit=1")  # a quiet store commits for a read of the history
         until(lambda: len(grown()) == len(names))
     same([one for one in PORTS if total(one, "etcd_server_is_leader") == 1], [port])

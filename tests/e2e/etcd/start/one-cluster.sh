@@ -146,7 +146,7 @@ beside_dying() {
 beside_copied() {
     start_healthy
     check "the healthy member accepts a write" write_until mine 1 1
-    head -c 900000 /dev/zero >large
+    noise 900000 >large
     for n in {1..12}; do http PUT 1 /db/large --data-binary @large; done
     stop 1
     cp -a m1 m2

@@ -87,7 +87,7 @@ equals "nor does one with an untrusted certificate" 000 "$(fetch untrusted 1 /me
 # ---- NOSPACE ----
 
 for i in {1..40}; do
-    head -c 400000 /dev/zero | tr '\0' x | succeeds root 1 put "large/$i" || break
+    noise 400000 "$i" | succeeds root 1 put "large/$i" || break
 done
 for n in 1 2 3; do
     eventually "member $n is unhealthy at the quota" 10 returns 503 $n /health
