@@ -371,8 +371,7 @@ static enum err load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
     return err == 0 ? l->r->err : err;
 }
 
-/* A snapshot must keep the stored form of its values. Those of a user's file are compressed
- * anew. */
+/* A snapshot must keep the stored form of its values, but a user's file is compressed again. */
 static bool read_record(const struct loading *l, struct bytes *buffer, struct record *out)
 {
     if (!l->is_backup)

@@ -36,8 +36,8 @@ extern const struct env_options kv_env_options;
 #define INDEX_SIZE 8u
 /* The size of the header that precedes each stored value: u64 revision, u64 hash (kv_record.c). */
 #define RECORD_HEAD 16u
-/* What a record with a compressed or large value has before that header, and what it has in the
- * place of a large value. */
+/* The sizes of the prefix of a record with a compressed or large value, and of the reference that
+ * takes the place of a large value. */
 #define RECORD_PREFIX    8u
 #define RECORD_REFERENCE 20u
 
