@@ -367,7 +367,7 @@ void api_backup_put(struct exchange *x)
     }
     if (!exchange_flag(x, "dry-run", &is_dry_run) || !check_cluster(x))
         return;
-    body.limit = (struct body_limit){.bytes = service_upload_limit(x->api->node)};
+    body.limit = (struct body_limit){.bytes = service_upload_limit(x->api->node), .option = "-max-db-size"};
     in = body_stream_reader(&body);
     const enum upload_auth auth = ignores_auth ? UPLOAD_IGNORES_AUTH : UPLOAD_KEEPS_AUTH;
     if (is_dry_run)
