@@ -255,6 +255,7 @@ const char *letters(size_t count)
 {
     bytes_reset(&filler);
     fill_incompressible(bytes_reserve(&filler, count + 1), count, 1);
+    filler.data[0] = 'x';
     filler.data[count] = '\0';
     return (const char *)filler.data;
 }

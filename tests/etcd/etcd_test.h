@@ -72,7 +72,7 @@ int connect_to_member(void); /* a socket, for a test that speaks HTTP itself */
 void use_token(const char *text);
 /* Later requests say that they are to fail while there is no leader. */
 void require_leader(void);
-/* So many letters, valid until the next call. */
+/* So many incompressible letters, of which the first is x. They are valid until the next call. */
 const char *letters(size_t count);
 
 /* Posts to /v3/PATH. The first message of the response becomes the response to look at. */

@@ -647,7 +647,7 @@ START_TEST(a_burst_of_creations_is_held_back_and_ends_no_stream)
     open_stream(WATCH);
     hold_messages();
     for (int id = 1; id <= count; id++)
-        send_message("{'create_request':{'key':<a>, 'range_end':<z%s>, 'watch_id':%d}}", long_end, id);
+        send_message("{'create_request':{'key':<a>, 'range_end':<%s>, 'watch_id':%d}}", long_end, id);
     for (int id = 1; id <= count; id++)
         expect_message("{'created':true, 'watch_id':%d}", id);
     stop_member();
