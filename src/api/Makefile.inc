@@ -92,6 +92,9 @@ libapi_a_SOURCES = \
 	src/api/users/permissions_text.h \
 	src/api/users/revoke_message.c \
 	src/api/users/revoke_message.h \
+	src/api/users/sign_out.c \
+	src/api/users/token_fields.c \
+	src/api/users/token_fields.h \
 	src/api/users/user.c \
 	src/api/users/user_request.c \
 	src/api/users/user_request.h \

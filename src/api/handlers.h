@@ -29,7 +29,7 @@ exchange_callback api_metrics_get;
 bool metrics_are_public(const struct exchange *x);
 exchange_callback api_events_get, api_samples_get;
 exchange_callback api_activity_get;
-exchange_callback api_user_get;
+exchange_callback api_user_get, api_user_sign_out;
 exchange_callback api_users_list;
 exchange_callback api_users_add, api_users_grant, api_users_revoke, api_users_rotate, api_users_limit, api_users_remove,
     api_users_checks; /* in users_change.c */

@@ -147,6 +147,9 @@ static const struct route raftd_list[] = {
         {ON_POST, api_members_join, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_user_get, FOR_USER, .thread = IN_LOOP}}},
+    {"/user/sign-out", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_user_sign_out, FOR_USER, .thread = IN_WORKER, .type = FAMILY_USERS,
+         .accepts_expired_login = true}}},
     {"/openapi.json", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_page_get_openapi, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/ui", PATH_EXACTLY, ALLOW_READ, .actions = {

@@ -36,9 +36,10 @@ struct action {
      * parameter is rejected. Otherwise a client could send a condition or a revision in another
      * system's syntax, and wrongly believe that it had an effect. */
     const char *parameters;
-    const char *repeated; /* a parameter that may occur several times, or NULL */
-    bool ignores_unknown; /* true if etcd has the route too, and ignores unknown parameters */
-    bool is_polled;       /* true if clients poll the route, so its use is not logged */
+    const char *repeated;       /* a parameter that may occur several times, or NULL */
+    bool ignores_unknown;       /* true if etcd has the route too, and ignores unknown parameters */
+    bool is_polled;             /* true if clients poll the route, so its use is not logged */
+    bool accepts_expired_login; /* see struct new_request */
     /* A predicate that selects the requests that this action handles. NULL selects all requests
      * that match `methods`. */
     bool (*applies)(const struct exchange *x);

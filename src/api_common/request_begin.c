@@ -39,13 +39,17 @@ static bool find_client(struct api_context *api, const struct new_request *reque
     user->is_untrusted = api->options.refuses_other_machines && !request->is_local;
     if (users_turn_away(api->users, user))
         return false;
-    return is_known || recall_password(api, request, user);
+    if (is_known || recall_password(api, request, user))
+        return true;
+    return request->accepts_expired_login && users_find_expired(api->users, request->credentials, user);
 }
 
 /* Returns whether the user has any permission. This member's own users decide that, also for a user
  * that another member has found. */
 static bool find_user(struct api_context *api, const struct new_request *request, struct user *user)
 {
+    if (users_need_time(api->users)) /* the main thread sets it too, but only now and then */
+        users_set_time(api->users, service_auth_time(api->node));
     if (is_of_client(request))
         return find_client(api, request, user);
     *user = *request->on_behalf_of;
@@ -68,7 +72,7 @@ bool request_may_reject_credentials(const struct api_context *api)
 {
     if (api->has_missed_leader && inquiry_barrier_must_confirm(api))
         return false;
-    return service_auth_is_known(api->node);
+    return !users_need_time(api->users) && service_auth_is_known(api->node);
 }
 
 bool request_is_admission_provisional(const struct api_context *api)
@@ -89,6 +93,8 @@ static enum admission refuse_unauthenticated(const struct api_context *api, enum
 {
     const bool store_decides = users_auth_enabled(api->users) || users_turn_away(api->users, user);
 
+    if (users_has_expired(api->users, user)) /* no later change of users can alter that */
+        return REFUSED_UNAUTHENTICATED;
     if (has_credentials(user) && store_decides && access != FOR_ADMIN_OR_SERVER && !request_may_reject_credentials(api))
         return REFUSED_UNKNOWN_USERS;
     return REFUSED_UNAUTHENTICATED;

@@ -49,6 +49,8 @@ struct new_request {
     enum audience access; /* the clients that the request's handler admits */
     uint64_t deadline_us; /* by clock_now_us; 0 if the client has set no deadline */
     bool needs_leader;    /* true to reject the request while the member has no leader */
+    /* True to admit a login that has passed its deadline (users_find_expired). */
+    bool accepts_expired_login;
 };
 
 /* The result of request_begin. If several reasons for rejection apply, the first one in this list

@@ -19,8 +19,11 @@ libauth_a_SOURCES = \
 	src/auth/timed_token.h \
 	src/auth/users.c \
 	src/auth/users.h \
+	src/auth/users_expiry.c \
 	src/auth/users_explain.c \
 	src/auth/users_file.c \
-	src/auth/users_file.h
+	src/auth/users_file.h \
+	src/auth/users_logins.c \
+	src/auth/users_private.h
 libauth_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 EXTRA_DIST += src/auth/README

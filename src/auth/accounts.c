@@ -75,12 +75,15 @@ static void add_token(struct accounts *all, struct account *user, struct account
 
     CHECK_ALLOC(found != NULL);
     token->account = *found == token ? user : NULL;
+    all->expiring_count += token->account != NULL && token->life.expires_ms != 0;
 }
 
 static void remove_token(struct accounts *all, struct account_token *token)
 {
-    if (token->account != NULL)
-        CHECK(tdelete(token, &all->by_token, compare_tokens) != NULL);
+    if (token->account == NULL)
+        return;
+    CHECK(tdelete(token, &all->by_token, compare_tokens) != NULL);
+    all->expiring_count -= token->life.expires_ms != 0;
     token->account = NULL;
 }
 
@@ -95,14 +98,14 @@ static void renew_login(struct accounts *all, struct account *user)
     add_token(all, user, &user->login);
 }
 
-struct account *accounts_of_token(const struct accounts *all, const uint8_t hash[AUTH_TOKEN_HASH_SIZE])
+const struct account_token *accounts_find_token(const struct accounts *all, const uint8_t hash[AUTH_TOKEN_HASH_SIZE])
 {
     struct account_token wanted;
     struct account_token *const *found = NULL;
 
     memcpy(wanted.hash, hash, sizeof wanted.hash);
     found = tfind(&wanted, &all->by_token, compare_tokens);
-    return found != NULL ? (*found)->account : NULL;
+    return found != NULL ? *found : NULL;
 }
 
 void accounts_record_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s)
@@ -129,7 +132,8 @@ static struct view keep(struct view bytes, uint8_t **room)
 
 static struct account *new_account(const struct auth_record *r, struct view tokens)
 {
-    struct account *a = xcalloc(1, sizeof *a + r->name.size + r->permissions.size + r->roles.size + r->password.size);
+    struct account *a = xcalloc(1, sizeof *a + r->name.size + r->permissions.size + r->roles.size + r->password.size +
+                                       r->ended_logins.size);
     uint8_t *room = a->bytes;
 
     a->record = (struct auth_record){.kind = r->kind, .generation = r->generation, .limits = r->limits};
@@ -137,14 +141,18 @@ static struct account *new_account(const struct auth_record *r, struct view toke
     a->record.permissions = keep(r->permissions, &room);
     a->record.roles = keep(r->roles, &room);
     a->record.password = keep(r->password, &room);
+    a->record.ended_logins = keep(r->ended_logins, &room);
+    a->expires_ms = auth_user_expires_ms(r);
     key_set_init(&a->readable, a->record.permissions, PERMISSION_READ);
     key_set_init(&a->writable, a->record.permissions, PERMISSION_WRITE);
     a->is_admin = auth_names_have(a->record.roles, view_of_text(AUTH_ROOT));
     a->token_count = (unsigned)(tokens.size / AUTH_TOKEN_HASH_SIZE);
     if (a->token_count > 0)
         a->tokens = xcalloc(a->token_count, sizeof *a->tokens);
-    for (size_t i = 0; i < a->token_count; i++)
+    for (size_t i = 0; i < a->token_count; i++) {
         memcpy(a->tokens[i].hash, tokens.data + i * AUTH_TOKEN_HASH_SIZE, AUTH_TOKEN_HASH_SIZE);
+        a->tokens[i].life = i == 0 ? r->token_life : r->new_token_life;
+    }
     return a;
 }
 

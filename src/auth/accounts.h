@@ -22,6 +22,7 @@ struct account_token {
     /* The user that the token identifies, or NULL if the token is not in effect. */
     struct account *account;
     int64_t last_use_s;
+    struct token_life life;
 };
 
 /* A user, a role, or the rate limits for a user name. */
@@ -32,6 +33,7 @@ struct account {
 
     /* The fields of this group apply only to users. */
     bool is_admin;
+    uint64_t expires_ms; /* the result of auth_user_expires_ms */
     struct account_token *tokens;
     unsigned token_count;
     /* The user's login token, which stands in for a verified password or a timed token. It is
@@ -48,8 +50,9 @@ struct accounts {
     size_t password_count; /* the number of users that have a password */
     size_t rate_limits_count;
     size_t admin_count;
-    void *by_name;  /* a tsearch(3) tree of accounts, ordered by kind and then by name */
-    void *by_token; /* a tsearch(3) tree of tokens */
+    size_t expiring_count; /* the number of tokens that have a lifetime */
+    void *by_name;         /* a tsearch(3) tree of accounts, ordered by kind and then by name */
+    void *by_token;        /* a tsearch(3) tree of tokens */
 };
 
 /* Adds the record, or replaces the record of the same kind and name. `tokens` is the concatenated
@@ -61,9 +64,9 @@ void accounts_update(struct accounts *all, const struct auth_update *update);
 void accounts_inherit(struct accounts *all, const struct accounts *old);
 void accounts_clear(struct accounts *all);
 
-/* Each of these lookups returns NULL if there is no such account. */
+/* Each of these lookups returns NULL if there is no such account or token. */
 struct account *accounts_find(const struct accounts *all, enum auth_kind kind, struct view name);
-struct account *accounts_of_token(const struct accounts *all, const uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
+const struct account_token *accounts_find_token(const struct accounts *all, const uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
 /* Appends a pointer to each account to `array`. */
 void accounts_list(const struct accounts *all, struct bytes *array);
 

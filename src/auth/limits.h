@@ -72,6 +72,18 @@ constexpr uint64_t LOGIN_LIFETIME_MS = UINT64_C(12) * 3600 * 1000;
 constexpr unsigned TOKEN_USES_ROWS = 4096;
 constexpr unsigned TOKEN_USES_WAYS = 8;
 
+/* ---- tokens with a lifetime ---- */
+
+/* If the cluster's time moves back by at most this much, as after a delayed report or a change of
+ * the leader, the time for tokens stands still instead, so that no expired token works again. A
+ * larger step corrects a wrong clock, and is followed. */
+constexpr uint64_t TOKEN_TIME_SETBACK_MS = 30000;
+/* Minimum TTL of a token whose end raises a warning. Shorter ones are meant for single jobs. */
+constexpr uint64_t TOKEN_WARNING_TTL_MIN_MS = UINT64_C(2) * 24 * 3600 * 1000;
+/* The warning lasts for the last of this many parts of the TTL, but at most for the given time. */
+constexpr unsigned TOKEN_WARNING_PARTS = 4;
+constexpr uint64_t TOKEN_WARNING_MAX_MS = UINT64_C(14) * 24 * 3600 * 1000;
+
 /* ---- the login cache ---- */
 
 /* Number of rows (hash buckets) in the cache of verified passwords. */

@@ -14,7 +14,7 @@
 
 struct encoded_token {
     uint8_t login_hash[AUTH_TOKEN_HASH_SIZE];
-    uint8_t deadline_ms[8], idle_ms[8];
+    uint8_t deadline_ms[8], idle_ms[8], login_id[AUTH_LOGIN_ID_SIZE];
     uint8_t mac[SHA256_DIGEST_LENGTH];
 };
 #define FIELDS_SIZE offsetof(struct encoded_token, mac)
@@ -42,6 +42,7 @@ void timed_token_format(const struct auth_status *status, const struct timed_tok
     memcpy(encoded.login_hash, token->login_hash, sizeof encoded.login_hash);
     codec_put_u64(encoded.deadline_ms, token->deadline_ms);
     codec_put_u64(encoded.idle_ms, token->idle_ms);
+    codec_put_u64(encoded.login_id, token->login_id);
     compute_mac(status, &encoded, encoded.mac);
     memcpy(text, PREFIX, sizeof PREFIX);
     text_hex(text + strlen(PREFIX), (const uint8_t *)&encoded, sizeof encoded);
@@ -79,13 +80,23 @@ static bool decode_authentic(const struct auth_status *status, struct view text,
     return CRYPTO_memcmp(mac, out->mac, sizeof mac) == 0;
 }
 
-bool timed_token_verify(const struct auth_status *status, struct view text, uint8_t login_hash[AUTH_TOKEN_HASH_SIZE])
+static struct timed_token fields_of(const struct encoded_token *encoded)
+{
+    struct timed_token token = {.deadline_ms = codec_get_u64(encoded->deadline_ms),
+                                .idle_ms = codec_get_u64(encoded->idle_ms),
+                                .login_id = codec_get_u64(encoded->login_id)};
+
+    memcpy(token.login_hash, encoded->login_hash, sizeof token.login_hash);
+    return token;
+}
+
+bool timed_token_verify(const struct auth_status *status, struct view text, struct timed_token *out)
 {
     struct encoded_token token;
 
     if (!decode_authentic(status, text, &token))
         return false;
-    memcpy(login_hash, token.login_hash, sizeof token.login_hash);
+    *out = fields_of(&token);
     return true;
 }
 
@@ -117,7 +128,7 @@ static bool extend_unless_expired(struct token_uses *uses, const struct encoded_
 }
 
 bool timed_token_use(const struct auth_status *status, struct token_uses *uses, struct view text, uint64_t now_ms,
-                     uint8_t login_hash[AUTH_TOKEN_HASH_SIZE])
+                     struct timed_token *out)
 {
     struct encoded_token token;
 
@@ -125,6 +136,6 @@ bool timed_token_use(const struct auth_status *status, struct token_uses *uses, 
         return false;
     if (!extend_unless_expired(uses, &token, now_ms))
         return false;
-    memcpy(login_hash, token.login_hash, sizeof token.login_hash);
+    *out = fields_of(&token);
     return true;
 }

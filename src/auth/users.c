@@ -9,6 +9,7 @@
 #include "auth/credentials.h"
 #include "auth/limits.h"
 #include "auth/users_file.h"
+#include "auth/users_private.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/logger.h"
@@ -17,22 +18,6 @@
 #include "wire/txn.h"
 
 #define FIRST_KEY view_of("", 1) /* no key is empty */
-
-static_assert(sizeof(struct user_password){}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
-
-struct users {
-    pthread_mutex_t lock;
-    struct accounts of_file, of_store; /* guarded by `lock` */
-    struct why doubt;                  /* likewise */
-    struct why lockout;                /* likewise; the result of users_lockout */
-    bool is_lockout_current;           /* likewise; no table has changed since then */
-    struct token_uses token_uses;      /* likewise */
-
-    /* Written with the lock, and read without it, so that a server without users takes no lock for
-     * a request. */
-    _Atomic bool has_file, takes_certificates, trusts_plain_clients, is_on, has_passwords, has_rate_limits;
-    _Atomic uint64_t version;
-};
 
 struct users *users_new(void)
 {
@@ -211,30 +196,39 @@ uint64_t users_version(struct users *users)
 
 /* ---- accounts, with the lock. NULL: there is none ---- */
 
-static struct account *account_of_name(struct users *users, struct view name)
+struct account *users_account_of_name(struct users *users, struct view name)
 {
     struct account *a = accounts_find(&users->of_file, AUTH_USER, name);
 
     return a != NULL ? a : accounts_find(&users->of_store, AUTH_USER, name);
 }
 
-static struct account *account_of_token(struct users *users, const uint8_t hash[USERS_HASH_SIZE])
+const struct account_token *users_token_of_hash(struct users *users, const uint8_t hash[USERS_HASH_SIZE])
 {
-    struct account *a = accounts_of_token(&users->of_file, hash);
+    const struct account_token *token = accounts_find_token(&users->of_file, hash);
 
-    if (a != NULL)
-        return a;
-    a = accounts_of_token(&users->of_store, hash);
-    if (a != NULL && accounts_find(&users->of_file, AUTH_USER, a->record.name) != NULL)
+    if (token != NULL)
+        return token;
+    token = accounts_find_token(&users->of_store, hash);
+    if (token != NULL && accounts_find(&users->of_file, AUTH_USER, token->account->record.name) != NULL)
         return NULL; /* the file wins the name */
-    return a;
+    return token;
+}
+
+static struct account *account_of_token(struct users *users, const struct user *u, const struct account_token *token)
+{
+    if (token == NULL || !users_token_is_alive(users, token->life))
+        return NULL;
+    if (token == &token->account->login && auth_login_has_ended(&token->account->record, u->login_id))
+        return NULL;
+    return token->account;
 }
 
 static struct account *account_even_if_inactive(struct users *users, const struct user *u)
 {
     if (u->is_certified && !u->has_token)
-        return account_of_name(users, view_of_text(u->name));
-    return account_of_token(users, u->token);
+        return users_account_of_name(users, view_of_text(u->name));
+    return account_of_token(users, u, users_token_of_hash(users, u->token));
 }
 
 static struct account *account_of(struct users *users, const struct user *u)
@@ -248,7 +242,7 @@ static struct account *account_of(struct users *users, const struct user *u)
 
 /* ---- inactive users ---- */
 
-static bool is_locked_out(const struct users *users, const struct account *a)
+bool users_is_locked_out(const struct users *users, const struct account *a)
 {
     return accounts_is_inactive(&users->of_store, a) && a->token_count == 0;
 }
@@ -273,7 +267,7 @@ static struct why describe_lockout(struct users *users)
     for (size_t i = 0; i < array.size / sizeof(struct account *); i++) {
         const struct account *a = accounts[i];
 
-        if (account_of_name(users, a->record.name) != a || !is_locked_out(users, a))
+        if (users_account_of_name(users, a->record.name) != a || !users_is_locked_out(users, a))
             continue;
         if (count++ < LOCKOUT_NAMES_MAX)
             append_shown_name(&names, a->record.name);
@@ -304,13 +298,13 @@ struct why users_lockout(struct users *users)
 
 /* ---- the last administrator ---- */
 
-static bool can_administer(struct users *users, const struct account *a)
+bool users_can_administer(struct users *users, const struct account *a)
 {
     return a->is_admin && (a->token_count > 0 || a->record.password.size > 0 || users->takes_certificates);
 }
 
-/* Whether the store has other administrators than `leaving`, and all are shadowed by the file, or
- * inactive. */
+/* Whether the store has other permanent administrators than `leaving`, and all are shadowed by the
+ * file, or inactive. */
 static bool others_are_hidden(struct users *users, const struct account *leaving)
 {
     bytes_auto_t array = {.limit = BYTES_NO_LIMIT};
@@ -320,10 +314,11 @@ static bool others_are_hidden(struct users *users, const struct account *leaving
     accounts_list(&users->of_store, &array);
     accounts = (const void *)array.data;
     for (size_t i = 0; i < array.size / sizeof(struct account *); i++) {
-        if (accounts[i] == leaving || !can_administer(users, accounts[i]))
+        if (accounts[i] == leaving || accounts[i]->expires_ms != 0 || !users_can_administer(users, accounts[i]))
             continue;
         others++;
-        hidden += is_locked_out(users, accounts[i]) || account_of_name(users, accounts[i]->record.name) != accounts[i];
+        hidden += users_is_locked_out(users, accounts[i]) ||
+                  users_account_of_name(users, accounts[i]->record.name) != accounts[i];
     }
     return others > 0 && hidden == others;
 }
@@ -345,8 +340,8 @@ bool users_leaves_only_shadowed_administrators(struct users *users, const struct
     if (!users->has_file)
         return false;
     pthread_mutex_lock(&users->lock);
-    a = account_of_name(users, change->name);
-    if (users->of_file.admin_count == 0 && a != NULL && can_administer(users, a))
+    a = users_account_of_name(users, change->name);
+    if (users->of_file.admin_count == 0 && a != NULL && users_can_administer(users, a))
         is_last = ends_administration(users, a, change) && others_are_hidden(users, a);
     pthread_mutex_unlock(&users->lock);
     return is_last;
@@ -359,24 +354,29 @@ void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE])
     accounts_hash_token(token, hash);
 }
 
-/* Leaves `login_hash` unchanged unless the timed token is valid. */
-static void resolve_timed_token(struct users *users, struct view token, uint8_t login_hash[USERS_HASH_SIZE])
+/* Leaves *u unchanged unless the timed token is valid. */
+static void resolve_timed_token(struct users *users, struct view text, struct user *u)
 {
+    struct timed_token token;
+
     pthread_mutex_lock(&users->lock);
-    (void)timed_token_use(&users->of_store.status, &users->token_uses, token, clock_wall_ms(), login_hash);
+    if (timed_token_use(&users->of_store.status, &users->token_uses, text, clock_wall_ms(), &token)) {
+        memcpy(u->token, token.login_hash, sizeof u->token);
+        u->login_id = token.login_id;
+    }
     pthread_mutex_unlock(&users->lock);
 }
 
 static struct user user_of_credentials(struct users *users, struct view text)
 {
-    struct user u = {.has_token = text.size > 0};
+    struct user u = {.has_token = text.size > 0, .login_id = AUTH_ALL_LOGINS};
     struct credentials credentials;
 
     credentials_parse(text, &credentials);
     if (credentials.secret.size > 0) /* even if the file has the hash of the empty token */
         accounts_hash_token(credentials.secret, u.token);
     if (timed_token_has_form(credentials.secret))
-        resolve_timed_token(users, credentials.secret, u.token);
+        resolve_timed_token(users, credentials.secret, &u);
     u.may_have_password = credentials.name.size > 0;
     return u;
 }
@@ -433,7 +433,10 @@ bool users_record_use(struct users *users, struct user *u)
         u->is_certified = false;
         u->name[0] = '\0';
     }
-    a = account_of(users, u);
+    const struct account_token *token = u->is_certified ? NULL : users_token_of_hash(users, u->token);
+    if (token != NULL)
+        u->expires_ms = token->life.expires_ms;
+    a = u->is_certified ? account_of(users, u) : account_of_token(users, u, token);
     if (a != NULL) {
         a->last_use_s = time(NULL);
         accounts_record_token_use(a, u->token, a->last_use_s);
@@ -455,23 +458,9 @@ bool users_log_in(struct users *users, const char *login_token, struct user *u)
 
     *u = user_of_credentials(users, view_of_text(login_token));
     u->is_untrusted = is_untrusted;
+    if (u->login_id == AUTH_ALL_LOGINS) /* the client does not have the login token */
+        u->login_id = AUTH_NO_LOGIN;
     return users_record_use(users, u);
-}
-
-bool users_find_expired(struct users *users, struct view credentials, struct user *out)
-{
-    struct user u = {.has_token = true, .is_untrusted = out->is_untrusted};
-    struct credentials parsed;
-
-    credentials_parse(credentials, &parsed);
-    if (!lock_if_enabled(users))
-        return false;
-    const bool is_authentic = timed_token_verify(&users->of_store.status, parsed.secret, u.token);
-    pthread_mutex_unlock(&users->lock);
-    if (!is_authentic || !users_record_use(users, &u))
-        return false;
-    *out = u;
-    return true;
 }
 
 /* A token is kept even while none counts: authentication may be enabled before the request is
@@ -489,6 +478,7 @@ bool users_identify(struct users *users, struct view credentials, const struct c
         const struct user by_token = user_of_credentials(users, credentials);
 
         memcpy(out->token, by_token.token, sizeof out->token);
+        out->login_id = by_token.login_id;
         out->may_have_password = by_token.may_have_password;
     }
     return users_record_use(users, out);
@@ -515,7 +505,7 @@ void users_append_token_hash(struct users *users, const struct user *u, struct b
     memcpy(hash, u->token, sizeof hash);
     if (u->may_have_password) {
         pthread_mutex_lock(&users->lock);
-        if (account_of_token(users, hash) == NULL)
+        if (users_token_of_hash(users, hash) == NULL)
             memset(hash, 0xff, sizeof hash); /* a wrong token: it wins over a certificate */
         pthread_mutex_unlock(&users->lock);
     }
@@ -537,34 +527,6 @@ struct formatted_name users_log_name(const struct user *u)
     const char *name = users_proven_name(u);
 
     return certificate_format_name(name[0] != '\0' ? name : "-");
-}
-
-bool users_password_of(struct users *users, struct view name, struct user_password *out)
-{
-    const struct account *a = NULL;
-    bool has_password = false;
-
-    pthread_mutex_lock(&users->lock);
-    a = account_of_name(users, name);
-    if (a != NULL && accounts_login_token(&users->of_store, a, out->login_token))
-        has_password = text_copy(out->hash, sizeof out->hash, a->record.password) == 0;
-    pthread_mutex_unlock(&users->lock);
-    return has_password;
-}
-
-bool users_issue_timed_token(struct users *users, struct view login_token, struct token_ttl ttl,
-                             char out[TIMED_TOKEN_SIZE])
-{
-    struct timed_token token = {.deadline_ms = clock_wall_ms() + ttl.ms, .idle_ms = ttl.is_fixed ? 0 : ttl.ms};
-
-    accounts_hash_token(login_token, token.login_hash);
-    pthread_mutex_lock(&users->lock);
-    const struct account *a = account_of_token(users, token.login_hash);
-    const bool is_issued = a != NULL && memcmp(a->login.hash, token.login_hash, sizeof token.login_hash) == 0;
-    if (is_issued)
-        timed_token_format(&users->of_store.status, &token, out);
-    pthread_mutex_unlock(&users->lock);
-    return is_issued;
 }
 
 /* ---- what a user may do ---- */
@@ -672,7 +634,7 @@ static enum user_source source_of(struct users *users, struct view name)
 /* With the lock. */
 static bool visit_name(struct users *users, struct view name, users_visitor *visit, void *context)
 {
-    const struct account *a = account_of_name(users, name);
+    const struct account *a = users_account_of_name(users, name);
     struct user_info facts = {.name = name, .source = source_of(users, name), .limits = rate_limits_of(users, name)};
 
     if (a == NULL && accounts_find(&users->of_store, AUTH_RATE_LIMITS, name) == NULL)
@@ -687,6 +649,8 @@ static bool visit_name(struct users *users, struct view name, users_visitor *vis
         facts.last_use_s = a->last_use_s;
         facts.is_rotating = facts.source == USER_OF_STORE && a->token_count > 1;
         facts.old_token_use_s = facts.is_rotating ? a->tokens[0].last_use_s : 0;
+        facts.token_life = a->token_count > 0 ? a->tokens[0].life : (struct token_life){};
+        facts.new_token_life = facts.is_rotating ? a->tokens[1].life : (struct token_life){};
     }
     visit(context, &facts);
     return true;

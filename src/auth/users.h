@@ -31,9 +31,13 @@
  * Each check looks up the current permissions: by the token or, if there is none, by the name in
  * the certificate. Once a password has been verified, the struct holds the user's login token,
  * which stands in for the password. The same applies to a timed token, so a request or stream that
- * has begun does not expire. */
+ * has begun outlasts the deadline of its login, though not a sign-out. */
 struct user {
     uint8_t token[USERS_HASH_SIZE]; /* the hash of the token, or all zeros if there is none */
+    /* Applies if `token` is a login token: the ID of the client's timed token, AUTH_NO_LOGIN for a
+     * password, or AUTH_ALL_LOGINS if the client has sent the login token itself. */
+    uint64_t login_id;
+    uint64_t expires_ms; /* the end of the token's lifetime, even if it has passed; 0: none */
     /* The user name of a known token, or the name in the certificate, or else "". */
     char name[CERTIFICATE_NAME_SIZE];
     bool has_token; /* true if the client has sent a token, whether valid or not */
@@ -157,6 +161,32 @@ bool users_password_of(struct users *users, struct view name, struct user_passwo
 bool users_issue_timed_token(struct users *users, struct view login_token, struct token_ttl ttl,
                              char out[TIMED_TOKEN_SIZE]);
 
+/* Returns the login that a sign-out of this client ends, or AUTH_NO_LOGIN if its credentials are
+ * not those of a login. */
+uint64_t users_login_of(struct users *users, const struct user *u);
+
+/* ---- tokens with a lifetime. Times are Unix times in milliseconds, by the cluster's clock ---- */
+
+/* Sets the time (service_auth_time), which then advances by itself. 0 changes nothing. */
+void users_set_time(struct users *users, uint64_t time_ms);
+/* Returns the time, or 0 if it has never been set. */
+uint64_t users_time(struct users *users);
+/* Returns whether tokens with a lifetime are rejected because the time has never been set. */
+bool users_need_time(struct users *users);
+/* Returns whether the client's token has reached the end of its lifetime. That does not change
+ * users_version. It takes no lock for other tokens. */
+bool users_has_expired(struct users *users, const struct user *u);
+/* Returns the cause and the remedy for such a client, in ASCII without quotes. */
+struct why users_explain_expiry(const struct user *u);
+
+/* Each text is empty if there is nothing to warn of. */
+struct expiry_warnings {
+    struct why of_token;          /* a long-lived token that this member has seen expires soon */
+    struct why of_administrators; /* the credentials of all administrators expire */
+};
+/* Visits all stored users, if any token has a lifetime. */
+struct expiry_warnings users_expiry_warnings(struct users *users);
+
 /* ---- authorization. PERMISSION_WRITE does not imply PERMISSION_READ ---- */
 
 /* Returns whether the user has the permission for all keys that begin with `prefix`.
@@ -222,6 +252,7 @@ struct user_info {
     /* During a token rotation, the Unix time at which the old token was last used on this member,
      * or 0 if it has not been used. Unlike in `last_use_s`, an open watch also counts as use. */
     int64_t old_token_use_s;
+    struct token_life token_life, new_token_life; /* as in struct auth_record */
 };
 /* A visitor runs while the table is locked, so it must not call any function in this header. The
  * views in `info` are valid only during the call. */

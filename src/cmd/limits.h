@@ -109,6 +109,8 @@ static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left to
 /* Interval at which a member checks whether its files, such as certificates, have changed or
  * disappeared. */
 constexpr uint64_t FILES_POLL_MS = 250;
+/* Interval between the searches for tokens that expire soon. Each search visits all users. */
+constexpr uint64_t TOKENS_POLL_MS = 2000;
 /* Interval at which the other members' host names are checked, and failed look-ups are retried. */
 constexpr uint64_t PEER_NAMES_POLL_MS = 1000;
 /* A host name whose look-ups have not succeeded for this long is reported as a condition. It

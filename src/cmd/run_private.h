@@ -22,6 +22,7 @@ struct run {
     bool has_reported_administrators;
     raft_index log_last_at_start;
     uint64_t resets_due_ms;       /* when report_resets next looks */
+    uint64_t tokens_due_ms;       /* when report_tokens next looks */
     uint64_t peer_names_due_ms;   /* when follow_peer_names next acts */
     char saved_peer[ADDRESS_MAX]; /* the configured address that follow_peer_url has last saved */
     struct datadir *datadir;

@@ -71,6 +71,18 @@ static void report_administrators(struct run *r)
                  inactive_count);
 }
 
+static void report_tokens(struct run *r)
+{
+    users_set_time(r->files.users, service_auth_time(r->node));
+    if (clock_now_ms() < r->tokens_due_ms)
+        return;
+    r->tokens_due_ms = clock_now_ms() + TOKENS_POLL_MS;
+
+    const struct expiry_warnings warnings = users_expiry_warnings(r->files.users);
+    warn_once(r, CONDITION_ADMINISTRATORS_EXPIRE, warnings.of_administrators.text);
+    warn_once(r, CONDITION_TOKEN_EXPIRES, warnings.of_token.text);
+}
+
 /* At the start, and whenever the authentication setting has changed. */
 void run_report_admission(struct run *r)
 {
@@ -379,6 +391,7 @@ void run_report_changes(struct run *r)
     follow_required_auth(r);
     report_administrators(r);
     node_set_condition(r->node, CONDITION_USERS_INACTIVE, users_lockout(r->files.users).text);
+    report_tokens(r);
     report_memory(r);
     report_connections(r);
     report_audit_log(r);

@@ -21,6 +21,7 @@
 #include "store/disk/file.h"
 #include "store/disk/limits.h"
 #include "wire/entry.h"
+#include "wire/old/old_fields.h"
 #include "wire/protobuf.h"
 
 #define MS_PER_S 1000
@@ -563,8 +564,9 @@ static void encode_header(struct import *i)
     h->position = (struct raft_pos){.index = i->info.revision, .term = 1};
     h->metadata.format = FORMAT_HISTORY;
     if (auth_metadata_is_used(&i->info.auth.metadata)) {
-        h->metadata.format = FORMAT_USERS; /* a later one would need auth.inactive_revision */
+        h->metadata.format = MAX(FORMAT_USERS, i->info.auth.format);
         h->metadata.auth = i->info.auth.metadata;
+        old_auth_metadata_unpack(&h->metadata.auth); /* no snapshot has auth.inactive_revision */
     }
     metadata_restart(&h->metadata, i->info.revision, 0);
     if (i->history != NULL)

@@ -302,6 +302,8 @@ static bool visit_extra(void *context, const struct bbolt_pair *pair)
         return bbolt_corrupt(a->file, pair->value_offset, "a user in raftd's bucket is newer than the auth revision");
     memcpy(key.bytes, pair->key.data + 1, key.size);
     auth_census_add(&a->info->taken, decoded.kind);
+    a->info->format =
+        MAX(a->info->format, auth_record_format(&(struct record){.key = auth_key_view(&key), .value = pair->value}));
     return add(a, key, pair->value);
 }
 

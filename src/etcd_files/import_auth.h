@@ -25,6 +25,7 @@
 struct import_auth_info {
     struct auth_metadata metadata;
     struct auth_census taken;
+    unsigned format;           /* the highest auth_record_format in the extra bucket, or 0 */
     uint64_t without_password; /* the imported users that have no password */
     /* The omitted items: users and roles that exceed the limits, and permissions whose key is
      * missing or too long. */

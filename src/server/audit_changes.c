@@ -79,6 +79,7 @@ static const struct {
     [AUTH_ROLE_GRANT] = {"role_grant", "role"},
     [AUTH_ROLE_REVOKE] = {"role_revoke", "role"},
     [AUTH_SET_RATE_LIMITS] = {"user_limit", "name"},
+    [AUTH_USER_SIGN_OUT] = {"user_sign_out", "name"},
 };
 static_assert(countof(auth_events) == AUTH_CHANGE_KIND_LAST + 1, "a new kind of change has an event in the audit log");
 
@@ -88,6 +89,8 @@ static void begin_auth_line(struct audit_changes *a, raft_index index, const str
     audit_line_begin(&a->line, auth_events[change->kind].event, &c->envelope.origin, index);
     if (auth_events[change->kind].subject != NULL)
         audit_line_text(&a->line, auth_events[change->kind].subject, change->name);
+    if (change->ttl_ms != 0)
+        audit_line_number(&a->line, "ttl_ms", change->ttl_ms != AUTH_TTL_UNLIMITED ? change->ttl_ms : 0);
 }
 
 static void append_limit(struct audit_changes *a, const char *name, uint64_t limit)

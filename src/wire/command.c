@@ -84,6 +84,13 @@ static bool has_steps(enum command_op op)
     return op == COMMAND_TXN || op == COMMAND_EXPIRE;
 }
 
+static unsigned format_of_auth(struct view encoded)
+{
+    struct auth_change change;
+
+    return auth_change_decode(encoded, &change) == 0 ? auth_change_format(&change) : FORMAT_USERS;
+}
+
 /* Returns the format that a format upgrade names, or that a command needs if FORMAT_HISTORY does
  * not suffice. Otherwise it returns 0. */
 static unsigned special_format(struct view payload)
@@ -98,8 +105,9 @@ static unsigned special_format(struct view payload)
     case COMMAND_FORMAT:
         return c.format > FORMAT_ATTRIBUTES ? (unsigned)c.format : 0;
     case COMMAND_BUMP:
-    case COMMAND_AUTH:
         return FORMAT_USERS;
+    case COMMAND_AUTH:
+        return format_of_auth(c.value);
     case COMMAND_TXN:
     case COMMAND_EXPIRE:
         return txn_needs_format_users(c.value) ? FORMAT_USERS : 0;

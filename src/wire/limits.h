@@ -55,6 +55,9 @@ constexpr size_t AUTH_LIST_MAX_BYTES = 256 << 10;
 /* Maximum total size of users, roles and rate limits, in bytes: about 100 000 users with a role
  * each. Each member also holds these records in memory. */
 constexpr size_t AUTH_STATE_MAX_BYTES = 64 << 20;
+/* Maximum number of ended logins in a user's record, at 8 bytes each. The next sign-out ends all of
+ * the user's logins instead, which empties the list. */
+constexpr unsigned AUTH_ENDED_LOGINS_MAX = 128;
 /* Bytes that each record counts towards AUTH_STATE_MAX_BYTES in addition to its key and value. */
 constexpr unsigned AUTH_RECORD_OVERHEAD = 96;
 /* Hard maximum of the total size of users, roles and rate limits, in bytes. It is higher than

@@ -140,7 +140,7 @@ void metadata_continue_history(struct metadata *m, const struct metadata *earlie
 /* Records that a restore has replaced all keys at `index`. The store may have any format. */
 void metadata_record_restore(struct metadata *m, raft_index index);
 /* Sets m->auth, and the oldest format that can hold it, so that earlier releases can read the
- * backup. */
+ * backup. The caller raises the format if a user needs that (auth_record_format). */
 void metadata_set_auth_of_backup(struct metadata *m, struct auth_metadata auth);
 /* Records that the entry `index` upgrades the store to the higher format `format`. The entry
  * becomes an empty revision. `key` must be set for FORMAT_USERS and later, and all zeros for

@@ -13,6 +13,12 @@ bool service_auth_is_known(struct node *n)
     return !fake_of(n)->knows_no_users;
 }
 
+/* A test sets the time with users_set_time. */
+uint64_t service_auth_time(struct node *)
+{
+    return 0;
+}
+
 bool service_auth_may_lag(struct node *n)
 {
     return fake_of(n)->may_lag;

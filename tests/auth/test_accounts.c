@@ -254,12 +254,126 @@ START_TEST(a_timed_token_stands_for_a_login_and_cannot_be_altered)
 }
 END_TEST
 
+START_TEST(a_sign_out_ends_one_login)
+{
+    const struct token_ttl hour = {.ms = 3600000};
+    struct auth_record record = {.kind = AUTH_USER, .name = V("web"), .password = V(HASH)};
+    char first[TIMED_TOKEN_SIZE], second[TIMED_TOKEN_SIZE];
+    uint8_t id[AUTH_LOGIN_ID_SIZE];
+    struct user open, u = {};
+
+    begin();
+    stored_put(&record);
+    const struct user_password login = login_of("web");
+    ck_assert(users_issue_timed_token(test_users(), view_of_text(login.login_token), hour, first));
+    ck_assert(users_issue_timed_token(test_users(), view_of_text(login.login_token), hour, second));
+    ck_assert(users_find(test_users(), view_of_text(first), &open));
+    codec_put_u64(id, users_login_of(test_users(), &open));
+    record.ended_logins = view_of(id, sizeof id);
+    stored_put(&record);
+    ck_assert(!users_may(test_users(), &open, PERMISSION_STATUS, NO_KEY));
+    ck_assert(!is_known(first));
+    ck_assert(!users_find_expired(test_users(), view_of_text(first), &u));
+    ck_assert(is_known(second));
+
+    ck_assert(users_log_in(test_users(), login.login_token, &u));
+    ck_assert_uint_eq(users_login_of(test_users(), &u), AUTH_NO_LOGIN);
+    ck_assert(users_find(test_users(), view_of_text(login.login_token), &u));
+    ck_assert_uint_eq(users_login_of(test_users(), &u), AUTH_ALL_LOGINS);
+    u = user_with("");
+    ck_assert_uint_eq(users_login_of(test_users(), &u), AUTH_NO_LOGIN);
+}
+END_TEST
+
+constexpr uint64_t DAY_MS = UINT64_C(24) * 3600 * 1000, END_MS = 1000 * DAY_MS;
+
+/* Its token is its name, and ends at END_MS. */
+static void put_expiring(const char *name, uint64_t ttl_ms, struct view roles)
+{
+    uint8_t hash[USERS_HASH_SIZE];
+
+    users_hash_token(view_of_text(name), hash);
+    stored_put(&(struct auth_record){.kind = AUTH_USER,
+                                     .name = view_of_text(name),
+                                     .roles = roles,
+                                     .token = view_of(hash, sizeof hash),
+                                     .token_life = {ttl_ms, END_MS}});
+}
+
+START_TEST(a_token_expires_by_the_time_of_the_cluster)
+{
+    struct user u;
+
+    begin();
+    ck_assert(!users_need_time(test_users()));
+    put_expiring("job", DAY_MS, NO_KEY);
+    ck_assert(users_need_time(test_users()));
+    ck_assert(!users_find(test_users(), V("job"), &u));
+    ck_assert(!users_has_expired(test_users(), &u));
+
+    users_set_time(test_users(), END_MS - DAY_MS);
+    ck_assert(users_find(test_users(), V("job"), &u));
+    users_set_time(test_users(), END_MS);
+    ck_assert(!users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY));
+    ck_assert(users_has_expired(test_users(), &u));
+    users_set_time(test_users(), END_MS - 4000); /* from a new leader */
+    users_set_time(test_users(), 0);
+    ck_assert(!is_known("job"));
+    users_set_time(test_users(), END_MS - DAY_MS); /* the clocks were wrong */
+    ck_assert(is_known("job"));
+}
+END_TEST
+
+START_TEST(only_a_long_lived_token_in_use_raises_a_warning)
+{
+    static const struct {
+        uint64_t ttl_ms, left_ms;
+        bool is_used, warns;
+    } rows[] = {
+        {8 * DAY_MS, DAY_MS, true, true},
+        {8 * DAY_MS, DAY_MS, false, false},
+        {8 * DAY_MS, 3 * DAY_MS, true, false},
+        {DAY_MS, DAY_MS / 10, true, false},
+        {365 * DAY_MS, 13 * DAY_MS, true, true},
+        {365 * DAY_MS, 15 * DAY_MS, true, false},
+        {8 * DAY_MS, 0, true, false},
+    };
+
+    for (size_t i = 0; i < countof(rows); i++) {
+        begin();
+        put_expiring("job", rows[i].ttl_ms, NO_KEY);
+        users_set_time(test_users(), END_MS - rows[i].ttl_ms);
+        if (rows[i].is_used)
+            ck_assert(is_known("job"));
+        users_set_time(test_users(), END_MS - rows[i].left_ms);
+        ck_assert_int_eq(users_expiry_warnings(test_users()).of_token.text[0] != '\0', rows[i].warns);
+    }
+}
+END_TEST
+
+START_TEST(administrators_that_all_expire_raise_a_warning)
+{
+    bytes_auto_t root = {.limit = BYTES_NO_LIMIT};
+
+    begin();
+    auth_names_append(&root, V(AUTH_ROOT));
+    put_expiring("guest", DAY_MS, bytes_view(&root));
+    stored_put_user("ann", "@root");
+    ck_assert_str_eq(users_expiry_warnings(test_users()).of_administrators.text, "");
+    load(FILE_LINE("ann read"));
+    const struct expiry_warnings warnings = users_expiry_warnings(test_users());
+    ck_assert_ptr_nonnull(strstr(warnings.of_administrators.text, "guest"));
+    load(FILE_LINE("ann admin"));
+    ck_assert_str_eq(users_expiry_warnings(test_users()).of_administrators.text, "");
+}
+END_TEST
+
 static bool is_valid_at(struct token_uses *uses, struct timed_token token, uint64_t now_ms)
 {
     char text[TIMED_TOKEN_SIZE];
 
     timed_token_format(&stored_status, &token, text);
-    return timed_token_use(&stored_status, uses, view_of_text(text), now_ms, token.login_hash);
+    return timed_token_use(&stored_status, uses, view_of_text(text), now_ms, &(struct timed_token){});
 }
 
 START_TEST(use_extends_only_a_token_with_an_idle_timeout)
@@ -474,4 +588,6 @@ TEST_MAIN("accounts", a_range_check_searches_each_role_once, write_does_not_incl
           a_certificate_names_a_user_of_the_store, a_token_from_before_the_auth_setting_wins_over_its_certificate,
           only_the_hash_of_a_token_is_forwarded, the_list_has_each_name_once_with_its_last_use,
           many_users_come_one_by_one, a_timed_token_stands_for_a_login_and_cannot_be_altered,
-          use_extends_only_a_token_with_an_idle_timeout)
+          use_extends_only_a_token_with_an_idle_timeout, a_sign_out_ends_one_login,
+          a_token_expires_by_the_time_of_the_cluster, only_a_long_lived_token_in_use_raises_a_warning,
+          administrators_that_all_expire_raise_a_warning)

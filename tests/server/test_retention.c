@@ -512,6 +512,20 @@ START_TEST(a_majority_outvotes_the_clock_of_the_leader)
 }
 END_TEST
 
+START_TEST(tokens_do_not_expire_by_an_unconfirmed_clock)
+{
+    const uint64_t error_ms = 120 * MINUTE_MS;
+
+    begin(60 * MINUTE_MS, SIZE);
+    report_clock(2, right_time());
+    ck_assert_uint_eq(clocks_settled_time(&m.s, m.now, right_time()), right_time());
+    ck_assert_uint_eq(clocks_settled_time(&m.s, m.now, right_time() - error_ms), 0);
+    report_clock(3, right_time());
+    ck_assert_uint_eq(clocks_settled_time(&m.s, m.now, right_time() - error_ms), right_time());
+    end();
+}
+END_TEST
+
 /* ---- a member's own figures ---- */
 
 START_TEST(the_history_is_gone_before_a_member_is_full)
@@ -723,8 +737,8 @@ TEST_MAIN("retention", a_large_entry_counts_after_it_has_left_the_tail,
           a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait,
           a_short_history_is_a_condition_unless_a_client_has_compacted_it,
           a_clock_that_is_ahead_for_some_minutes_makes_nothing_old, a_majority_outvotes_the_clock_of_the_leader,
-          the_history_is_gone_before_a_member_is_full, entries_in_flight_share_the_growth_of_the_poorest_member,
-          a_write_displaces_the_history_only_if_that_helps, the_only_voter_does_not_compact_a_corrupt_history,
-          a_member_reports_news_at_once_and_else_now_and_then,
+          tokens_do_not_expire_by_an_unconfirmed_clock, the_history_is_gone_before_a_member_is_full,
+          entries_in_flight_share_the_growth_of_the_poorest_member, a_write_displaces_the_history_only_if_that_helps,
+          the_only_voter_does_not_compact_a_corrupt_history, a_member_reports_news_at_once_and_else_now_and_then,
           long_keys_on_their_way_count_with_their_size_in_the_store, the_bound_of_an_undo_counts_until_it_is_applied,
           nothing_is_reported_or_proposed_before_the_format_upgrade)

@@ -22,6 +22,7 @@ static struct kv_store *s;
 static struct auth_mirror *mirror;
 static struct auth_outside outside; /* of the next changes */
 static raft_index last;
+static uint64_t time_ms; /* of the next entries */
 static struct command_result result;
 static struct bytes roles, permissions; /* of the next change */
 static struct bytes buffer;
@@ -65,6 +66,7 @@ static enum err try_command(struct command c)
 
     c.has_envelope = true;
     c.envelope.history_limit = UINT64_MAX;
+    c.envelope.origin.time_ms = time_ms;
     e = command_at(last + 1, 1, &c);
     ck_assert_int_eq(command_verify(entry_payload(e)), 0);
     err = kv_store_apply(s, &e, 1, &result, NULL, &changes);
@@ -94,6 +96,7 @@ static void begin_in_format_5(void)
     outside = (struct auth_outside){};
     mirror = auth_mirror_new();
     last = 0;
+    time_ms = 0;
     open_store("kv");
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
 }
@@ -517,6 +520,133 @@ START_TEST(a_file_of_users_counts_for_the_guard)
 }
 END_TEST
 
+/* ---- lifetimes and sign-outs ---- */
+
+static void begin_in_format_9(void)
+{
+    time_ms = 1000000;
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_COMPRESSED, .hash_key = {1, 2}});
+}
+
+static enum auth_outcome issue(enum auth_change_kind kind, const char *name, uint8_t number, uint64_t ttl_ms)
+{
+    return submit((struct auth_change){.kind = kind, .name = T(name), .token = token(number), .ttl_ms = ttl_ms});
+}
+
+static void sign_out(const char *name, uint64_t id)
+{
+    ck_assert_int_eq(submit((struct auth_change){.kind = AUTH_USER_SIGN_OUT, .name = T(name), .login_id = id}),
+                     AUTH_DONE);
+}
+
+START_TEST(a_lifetime_begins_at_the_time_of_its_entry_and_is_inherited)
+{
+    begin_in_format_9();
+    ck_assert_int_eq(issue(AUTH_USER_ADD, "job", 1, 5000), AUTH_DONE);
+    ck_assert_uint_eq(get(AUTH_USER, "job").token_life.expires_ms, 1005000);
+    time_ms = 1004999;
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "job", 2, 0), AUTH_DONE);
+    ck_assert_uint_eq(get(AUTH_USER, "job").token_life.expires_ms, 1005000);
+    ck_assert_uint_eq(get(AUTH_USER, "job").new_token_life.expires_ms, 1009999);
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "job", 3, 0), AUTH_ROTATING);
+
+    time_ms = 1005000; /* the old token has expired, and makes way */
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "job", 3, 1000), AUTH_DONE);
+    ck_assert(view_equal(get(AUTH_USER, "job").token, token(2)));
+
+    time_ms = 2000000; /* both have */
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "job", 1, 0), AUTH_DONE);
+    ck_assert_uint_eq(get(AUTH_USER, "job").new_token.size, 0);
+    ck_assert_uint_eq(get(AUTH_USER, "job").token_life.expires_ms, 2001000);
+
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "job", 2, AUTH_TTL_UNLIMITED), AUTH_DONE);
+    DONE(AUTH_USER_ROTATE_CANCEL, "job");
+    ck_assert_uint_eq(get(AUTH_USER, "job").token_life.expires_ms, 2001000);
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "job", 2, AUTH_TTL_UNLIMITED), AUTH_DONE);
+    DONE(AUTH_USER_ROTATE_FINISH, "job");
+    ck_assert_uint_eq(get(AUTH_USER, "job").token_life.expires_ms, 0);
+}
+END_TEST
+
+START_TEST(one_administrator_does_not_expire)
+{
+    begin_in_format_9();
+    outside.takes_certificates = true; /* which does not show that anybody has one */
+    with_role(AUTH_ROOT);
+    ck_assert_int_eq(issue(AUTH_USER_ADD, "guest", 1, 5000), AUTH_DONE);
+    REFUSED(AUTH_ENABLE_ANY_ADMIN, "", AUTH_ADMINISTRATORS_EXPIRE);
+    with_role(AUTH_ROOT);
+    ck_assert_int_eq(issue(AUTH_USER_ADD, "ann", 2, 0), AUTH_DONE);
+    DONE(AUTH_ENABLE_ANY_ADMIN, "");
+    REFUSED(AUTH_USER_REMOVE, "ann", AUTH_ADMINISTRATORS_EXPIRE);
+    ck_assert_int_eq(issue(AUTH_USER_ROTATE, "ann", 3, 9000), AUTH_DONE);
+    REFUSED(AUTH_USER_ROTATE_FINISH, "ann", AUTH_ADMINISTRATORS_EXPIRE);
+
+    outside.has_administrator = true;
+    DONE(AUTH_USER_ROTATE_FINISH, "ann");
+    outside.has_administrator = false; /* the users file is given up */
+    time_ms += 5000;
+    REFUSED(AUTH_USER_REMOVE, "ann", AUTH_LAST_ADMINISTRATOR);
+    DONE(AUTH_USER_REMOVE, "guest");
+}
+END_TEST
+
+START_TEST(a_full_list_of_ended_logins_ends_all)
+{
+    begin_in_format_9();
+    DONE(AUTH_USER_ADD, "web");
+    const uint64_t generation = get(AUTH_USER, "web").generation, bytes = kv_store_metadata(s).auth.totals.bytes;
+
+    for (uint64_t id = 1; id <= AUTH_ENDED_LOGINS_MAX; id++) {
+        sign_out("web", id);
+        sign_out("web", id);
+    }
+    const struct auth_record user = get(AUTH_USER, "web");
+    ck_assert_uint_eq(user.generation, generation);
+    ck_assert(auth_login_has_ended(&user, 1));
+    ck_assert(auth_login_has_ended(&user, AUTH_ENDED_LOGINS_MAX));
+    ck_assert(!auth_login_has_ended(&user, 1000));
+    sign_out("web", 1000);
+    ck_assert_uint_eq(get(AUTH_USER, "web").generation, revision());
+    ck_assert_uint_eq(kv_store_metadata(s).auth.totals.bytes, bytes);
+
+    sign_out("web", 1);
+    sign_out("web", AUTH_ALL_LOGINS);
+    ck_assert_uint_eq(get(AUTH_USER, "web").generation, revision());
+    ck_assert_uint_eq(kv_store_metadata(s).auth.totals.bytes, bytes);
+}
+END_TEST
+
+START_TEST(only_lifetimes_and_sign_outs_need_format_9)
+{
+    const struct {
+        struct auth_change change;
+        size_t size;
+        unsigned format;
+    } rows[] = {
+        {{.kind = AUTH_USER_ADD, .name = T("a"), .token = token(1)}, 82, FORMAT_USERS},
+        {{.kind = AUTH_USER_ADD, .name = T("a"), .token = token(1), .ttl_ms = 1000}, 90, FORMAT_COMPRESSED},
+        {{.kind = AUTH_USER_ROTATE, .name = T("a"), .token = token(1), .ttl_ms = AUTH_TTL_UNLIMITED},
+         90,
+         FORMAT_COMPRESSED},
+        {{.kind = AUTH_USER_SIGN_OUT, .name = T("a"), .login_id = 7}, 58, FORMAT_COMPRESSED},
+    };
+
+    for (size_t i = 0; i < countof(rows); i++) {
+        bytes_reset(&buffer);
+        auth_change_encode(&rows[i].change, &buffer);
+        ck_assert_uint_eq(buffer.size, rows[i].size);
+
+        struct entry *e =
+            command_at(1, 1, &(struct command){.op = COMMAND_AUTH, .value = bytes_view(&buffer), .has_envelope = true});
+        ck_assert_uint_eq(command_format(e), rows[i].format);
+        entry_unref(e);
+        bytes_append(&buffer, &(uint64_t){0}, sizeof(uint64_t));
+        ck_assert_int_eq(auth_change_decode(bytes_view(&buffer), &(struct auth_change){}), ERR_MALFORMED);
+    }
+}
+END_TEST
+
 /* ---- snapshots and backups ---- */
 
 static void fill(void)
@@ -714,6 +844,25 @@ START_TEST(only_a_backup_for_administrators_has_them)
         reader_free(r);
         buffer.data[i] ^= 1;
     }
+}
+END_TEST
+
+START_TEST(a_backup_has_format_9_only_while_a_user_needs_it)
+{
+    begin_in_format_9();
+    DONE(AUTH_USER_ADD, "web");
+    ck_assert_int_eq(issue(AUTH_USER_ADD, "job", 1, 5000), AUTH_DONE);
+    back_up(BACKUP_WITH_USERS);
+    check_backup(FORMAT_COMPRESSED, 2);
+    back_up(BACKUP_OF_KEYS);
+    check_backup(FORMAT_HISTORY, 0);
+    DONE(AUTH_USER_REMOVE, "job");
+    sign_out("web", 1);
+    back_up(BACKUP_WITH_USERS);
+    check_backup(FORMAT_COMPRESSED, 1);
+    DONE(AUTH_USER_SET_PASSWORD, "web");
+    back_up(BACKUP_WITH_USERS);
+    check_backup(FORMAT_USERS, 1);
 }
 END_TEST
 
@@ -937,6 +1086,11 @@ static void add(TCase *tests)
     tcase_add_test(tests, root_is_guarded_as_in_etcd);
     tcase_add_test(tests, the_last_administrator_stays);
     tcase_add_test(tests, a_file_of_users_counts_for_the_guard);
+    tcase_add_test(tests, a_lifetime_begins_at_the_time_of_its_entry_and_is_inherited);
+    tcase_add_test(tests, one_administrator_does_not_expire);
+    tcase_add_test(tests, a_full_list_of_ended_logins_ends_all);
+    tcase_add_test(tests, only_lifetimes_and_sign_outs_need_format_9);
+    tcase_add_test(tests, a_backup_has_format_9_only_while_a_user_needs_it);
     tcase_add_test(tests, each_change_moves_the_hash_of_the_store);
     tcase_add_test(tests, a_snapshot_has_them);
     tcase_add_test(tests, a_later_format_upgrade_keeps_the_hash_key_and_the_revision);

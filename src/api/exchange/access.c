@@ -33,6 +33,8 @@ static const char *cause_of_challenge(const struct exchange *x)
 {
     if (users_turn_away(x->api->users, &x->user))
         return "untrusted_network";
+    if (users_has_expired(x->api->users, &x->user))
+        return "token_expired";
     if (x->user.certificate_error != NULL || x->user.is_certified)
         return "bad_certificate";
     if (users_have_only_certificates(x->api->users))
@@ -92,6 +94,14 @@ static void refuse_untrusted(struct exchange *x)
     request_notes_deny_untrusted(&x->notes);
 }
 
+static void refuse_expired(struct exchange *x)
+{
+    const struct why why = users_explain_expiry(&x->user);
+
+    response_send_error(x->request, 401, "unauthorized", "%s", why.text);
+    request_notes_deny(&x->notes, view_of_text(why.text));
+}
+
 void access_require_credentials(struct exchange *x)
 {
     if (users_turn_away(x->api->users, &x->user)) {
@@ -99,6 +109,10 @@ void access_require_credentials(struct exchange *x)
         return;
     }
     add_challenge(x);
+    if (users_has_expired(x->api->users, &x->user)) {
+        refuse_expired(x);
+        return;
+    }
     if (refuse_certificate(x, ""))
         return;
     response_send_error(x->request, 401, "unauthorized", "authentication required: provide %s" A_TOKEN,
@@ -111,6 +125,10 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
 {
     add_challenge(x);
     http_response_line(x->request, challenge);
+    if (users_has_expired(x->api->users, &x->user)) {
+        refuse_expired(x);
+        return;
+    }
     if (refuse_certificate(x, advice("; a joining server needs only the cluster's -secret")))
         return;
     if (users_turn_away(x->api->users, &x->user))
@@ -177,7 +195,8 @@ struct new_request access_describe(const struct exchange *x)
                                 .on_behalf_of = x->request->injection != NULL ? x->request->injection->user : NULL,
                                 .ip = http_request_ip(x->request),
                                 .is_local = http_request_is_local(x->request),
-                                .access = x->action->access};
+                                .access = x->action->access,
+                                .accepts_expired_login = x->action->accepts_expired_login};
 }
 
 static void begin_again(struct http_request *request)
@@ -296,7 +315,9 @@ bool access_may_key(struct exchange *x, enum permission_type permission, struct 
 
 bool access_still_holds(struct exchange *x)
 {
-    if (x->users_version == users_version(x->api->users) || x->action->access == FOR_ANYBODY)
+    if (x->action->access == FOR_ANYBODY)
+        return true;
+    if (x->users_version == users_version(x->api->users) && !users_has_expired(x->api->users, &x->user))
         return true;
     return may(x, x->last_permission);
 }

@@ -228,6 +228,17 @@ static void append_gone(struct watcher *w, struct bytes *out)
     json_text_end_line(out);
 }
 
+static void append_expiry(const struct watcher *w, struct bytes *out)
+{
+    const struct why why = users_explain_expiry(&w->user);
+
+    json_text_begin(out);
+    json_text_string(out, "error", view_of_text("unauthorized"));
+    json_text_string(out, "cause", view_of_text("token_expired"));
+    json_text_string(out, "message", view_of_text(why.text));
+    json_text_end_line(out);
+}
+
 static void note_idle(struct watcher *w, struct bytes *out)
 {
     append_steps(w, w->watch.index, out); /* their times precede the confirmed one */
@@ -296,6 +307,8 @@ static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
         enum feed_result result;
 
         if (!may_read && !is_within_line(w)) {
+            if (users_has_expired(w->api->users, &w->user))
+                append_expiry(w, out);
             w->has_ended = true;
             break;
         }

@@ -3,11 +3,13 @@
  * {"name":NAME|null,"admin":bool,"read":[PREFIX,..],"write":[PREFIX,..]}. The prefixes are
  * percent-encoded, and "" stands for all keys. Rights to other ranges, which etcd's calls can
  * grant, follow as "read_ranges" and "write_ranges":[{"key":KEY,"end":END},..], if there are
- * any. */
+ * any. "expires" is the end of the token's lifetime, if it has one. */
 #include "api/exchange/access.h"
+#include "api/exchange/json_fields.h"
 #include "api/handlers.h"
 #include "api_common/request_begin.h"
 #include "auth/users.h"
+#include "base/timestamp.h"
 #include "wire/key.h"
 
 static json_t *json_of_key(struct view key)
@@ -50,6 +52,8 @@ static json_t *user_object(const struct exchange *x)
 
     add_ranges(object, x, PERMISSION_READ, "read_ranges");
     add_ranges(object, x, PERMISSION_WRITE, "write_ranges");
+    if (u->expires_ms != 0)
+        json_add_text(object, "expires", timestamp_of(u->expires_ms).text);
     return object;
 }
 

@@ -26,6 +26,7 @@ struct user_request {
     /* The roles and permissions in the request, as lists (wire/auth/auth.h). */
     struct bytes roles, permissions;
     struct rate_limits limits; /* each limit is AUTH_LIMIT_UNCHANGED unless the request sets it */
+    uint64_t ttl_ms;           /* of a new token, as in struct auth_change */
     /* True to finish or to cancel the replacement of a user's token (a rotation). At most one of
      * the two is true. */
     bool finish, cancel;

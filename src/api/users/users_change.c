@@ -12,6 +12,7 @@
 #include "api/limits.h"
 #include "api/users/permissions_text.h"
 #include "api/users/revoke_message.h"
+#include "api/users/token_fields.h"
 #include "api/users/user_request.h"
 #include "base/advice.h"
 #include "base/clock.h"
@@ -61,6 +62,10 @@ static void refuse_outcome(struct exchange *x, const struct user_request *r, enu
         response_add_cause(x->request, "user_exists");
     if (outcome == AUTH_ROTATING)
         response_add_cause(x->request, "rotating");
+    if (outcome == AUTH_ADMINISTRATORS_EXPIRE)
+        response_add_cause(x->request, "administrators_expire");
+    if (outcome == AUTH_OLD_FORMAT)
+        response_add_cause(x->request, "old_format");
     refuse_conflict(x, "%s", auth_outcome_text(outcome));
 }
 
@@ -141,6 +146,18 @@ static bool find_stored(struct exchange *x, const struct user_request *r, struct
     return service_auth_get(x->api->node, AUTH_USER, view_of_text(r->name), &x->scratch->value, out);
 }
 
+/* Without a TTL to inherit, a change needs none to create a permanent token, and no new format. */
+static uint64_t ttl_of_change(struct exchange *x, const struct user_request *r)
+{
+    struct auth_record user;
+
+    if (r->ttl_ms != AUTH_TTL_UNLIMITED)
+        return r->ttl_ms;
+    if (!find_stored(x, r, &user))
+        return 0;
+    return user.token_life.ttl_ms != 0 || user.new_token_life.ttl_ms != 0 ? AUTH_TTL_UNLIMITED : 0;
+}
+
 /* The log gets the hash alone. */
 static void commit_with_token(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
@@ -149,17 +166,21 @@ static void commit_with_token(struct exchange *x, const struct user_request *r, 
     char token[2 * sizeof random + 1];
     uint8_t hash[USERS_HASH_SIZE];
     struct auth_record user;
+    struct user_info info = {.token_count = 1};
 
     for (unsigned i = 0; i < TOKEN_WORDS; i++)
         random[i] = clock_random();
     text_hex(token, (const uint8_t *)random, sizeof random);
     users_hash_token(view_of_text(token), hash);
     change.token = view_of(hash, sizeof hash);
+    change.ttl_ms = ttl_of_change(x, r);
     if (!commit(x, r, change))
         return;
     json_t *response = response_of(x, r);
     json_add_text(response, "token", token);
-    json_add_number(response, "tokens", find_stored(x, r, &user) && user.new_token.size > 0 ? 2 : 1);
+    if (find_stored(x, r, &user))
+        info = token_fields_info_of(&user);
+    token_fields_add(response, &info, users_time(x->api->users));
     send_response(x, response);
 }
 

@@ -8,6 +8,7 @@
 #include "api/limits.h"
 #include "api/users/last_uses.h"
 #include "api/users/permissions_text.h"
+#include "api/users/token_fields.h"
 #include "api_common/json_text.h"
 #include "base/check.h"
 #include "server/service/service_auth.h"
@@ -70,7 +71,7 @@ static json_t *rate_limits_of(const struct rate_limits *limits)
 }
 
 /* Takes the reference to `last_use`. */
-static json_t *row_of(const struct user_info *facts, json_t *last_use)
+static json_t *row_of(const struct exchange *x, const struct user_info *facts, json_t *last_use)
 {
     static const char *const sources[] = {
         [USER_OF_NOWHERE] = "none", [USER_OF_FILE] = "file", [USER_OF_STORE] = "store"};
@@ -79,7 +80,7 @@ static json_t *row_of(const struct user_info *facts, json_t *last_use)
 
     json_object_set_new(row, "rights", permissions_text_list(facts->roles, facts->permissions));
     json_object_set_new(row, "roles", names_of_roles(facts->roles));
-    json_add_number(row, "tokens", facts->token_count);
+    token_fields_add(row, facts, users_time(x->api->users));
     json_add_flag(row, "password", facts->has_password);
     if (facts->is_inactive)
         json_object_set_new(row, "inactive", json_true());
@@ -91,16 +92,13 @@ static json_t *row_of(const struct user_info *facts, json_t *last_use)
 /* Of the user of the store that this one of the file hides. NULL: it has just been removed. */
 static json_t *row_of_hidden(struct exchange *x, const struct user_info *hiding)
 {
-    struct user_info facts = {.name = hiding->name, .source = USER_OF_STORE, .limits = hiding->limits};
     struct auth_record user;
 
     if (!service_auth_get(x->api->node, AUTH_USER, hiding->name, &x->scratch->value, &user))
         return NULL;
-    facts.roles = user.roles;
-    facts.permissions = user.permissions;
-    facts.token_count = (unsigned)(user.token.size > 0) + (unsigned)(user.new_token.size > 0);
-    facts.has_password = user.password.size > 0;
-    json_t *row = row_of(&facts, json_null());
+    struct user_info facts = token_fields_info_of(&user);
+    facts.limits = hiding->limits;
+    json_t *row = row_of(x, &facts, json_null());
     json_object_set_new(row, "hidden", json_true());
     return row;
 }
@@ -136,7 +134,7 @@ static void append_users(struct exchange *x, const struct last_uses *uses, struc
     users_visit(x->api->users, append_copy, (void *)&end);
     while (first != NULL) {
         struct copied_user *user = first;
-        json_t *row = row_of(&user->facts, last_uses_of(uses->ages, user->facts.name));
+        json_t *row = row_of(x, &user->facts, last_uses_of(uses->ages, user->facts.name));
 
         if (user->facts.is_rotating)
             json_object_set_new(row, "old_token_last_use_ms", last_uses_of(uses->old_token_ages, user->facts.name));

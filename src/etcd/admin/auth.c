@@ -51,6 +51,13 @@ static void respond_with_token(struct rpc *r)
 /* Clients go on without a token after "not enabled", and give up after "failed". */
 static void after_login(struct rpc *r)
 {
+    struct user by_token;
+
+    if (r->fetched.size == 0 && !users_find(r->api->users, r->request.login.password, &by_token) &&
+        users_has_expired(r->api->users, &by_token)) {
+        rpc_refuse_expired(r, &by_token);
+        return;
+    }
     if (r->fetched.size == 0 && !may_refuse_login(r)) {
         rpc_refuse_for_now(r);
         return;

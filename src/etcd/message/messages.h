@@ -376,7 +376,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(10, INT, queue_us, )               /* fields 10 to 13 are times spent on the leader */ \
       F(11, INT, disk_us, ) \
       F(12, INT, majority_us, ) \
-      F(13, INT, store_us, )) \
+      F(13, INT, store_us, ) \
+      F(14, INT, login_id, ))              /* see struct user */ \
     M(envelopes, \
       F(1, MESSAGE, all, .fields = etcd_envelope, .repeated = true))
 

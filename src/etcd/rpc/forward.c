@@ -81,6 +81,7 @@ static struct user decode_user(const struct etcd_envelope *request)
         return user;
     user.has_token = !request->is_certified || memcmp(in.data, no_token, sizeof no_token) != 0;
     user.is_certified = request->is_certified;
+    user.login_id = (uint64_t)request->login_id;
     memcpy(user.token, in.data, sizeof user.token);
     memcpy(user.name, in.data + sizeof user.token, in.size - sizeof user.token); /* zeroes follow */
     return user;
@@ -177,6 +178,7 @@ static bool send_request(struct rpc *r)
         .method = view_of_text(r->method->grpc_path),
         .user = bytes_view(&user),
         .is_certified = r->caller.user.is_certified,
+        .login_id = (int64_t)r->caller.user.login_id,
         .client = view_of_text(r->caller.ip),
         .message = bytes_view(&r->request_bytes),
     };

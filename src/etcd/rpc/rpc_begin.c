@@ -103,17 +103,6 @@ static void take_verdict(struct rpc *r, const struct new_request *request, enum 
     }
 }
 
-/* etcd renews a lease for any client, so some clients do not log in again when a renewal is
- * rejected. Patroni would demote its primary whenever its login expires. */
-static enum admission excuse_expired_login(struct rpc *r, struct view credentials, enum admission admission)
-{
-    if (admission != REFUSED_UNAUTHENTICATED && admission != REFUSED_UNKNOWN_USERS)
-        return admission;
-    if (r->method == NULL || !r->method->is_renewal)
-        return admission;
-    return users_find_expired(r->api->users, credentials, &r->caller.user) ? ADMITTED : admission;
-}
-
 /* `request` has the sender. An rpc that has failed already keeps its error, but gets its user. */
 static void begin(struct rpc *r, struct new_request request)
 {
@@ -123,8 +112,10 @@ static void begin(struct rpc *r, struct new_request request)
     request.access = r->method != NULL && r->method->needs_no_token ? FOR_ANYBODY : FOR_USER;
     request.deadline_us = r->caller.deadline_us;
     request.needs_leader = needs_leader_at_once(r);
+    /* etcd renews a lease for any client, so some clients do not log in again when a renewal is
+     * rejected. Patroni would demote its primary whenever its login expires. */
+    request.accepts_expired_login = r->method != NULL && r->method->is_renewal;
     admission = request_begin(r->api, &request, &r->caller.user);
-    admission = excuse_expired_login(r, request.credentials, admission);
     if (r->caller.transport->set_user != NULL)
         r->caller.transport->set_user(r, users_proven_name(&r->caller.user));
     if (r->status == GRPC_OK)

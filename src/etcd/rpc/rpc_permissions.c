@@ -54,10 +54,23 @@ bool rpc_needs_new_connection(const struct rpc *r)
     return r->status == GRPC_UNAUTHENTICATED && r->caller.user.certificate_error != NULL;
 }
 
+/* The text differs from INVALID_TOKEN, because another login would not help. */
+void rpc_refuse_expired(struct rpc *r, const struct user *user)
+{
+    const struct why why = users_explain_expiry(user);
+
+    request_notes_deny(&r->stats.notes, view_of_text(why.text));
+    rpc_fail(r, GRPC_UNAUTHENTICATED, why.text);
+}
+
 void rpc_refuse_unauthenticated(struct rpc *r)
 {
     struct why why;
 
+    if (users_has_expired(r->api->users, &r->caller.user)) {
+        rpc_refuse_expired(r, &r->caller.user);
+        return;
+    }
     if (users_explain_certificate(r->api->users, &r->caller.user, &why)) {
         refuse_certificate(r, &why);
         return;
@@ -120,6 +133,8 @@ const char *rpc_refusal_reason(const struct rpc *r)
 {
     const struct user *user = &r->caller.user;
 
+    if (users_has_expired(r->api->users, user))
+        return "rpc error: code = Unauthenticated desc = etcdserver: the token has expired";
     if (!refuses_as_etcd(r))
         return "etcdserver: " DENIED;
     if (users_is_authenticated(r->api->users, user) || user->is_certified)
@@ -134,6 +149,8 @@ bool rpc_end_for_login(struct rpc *r)
     const struct user *user = &r->caller.user;
 
     if (!r->execution.is_resumable || users_is_authenticated(r->api->users, user))
+        return false;
+    if (users_has_expired(r->api->users, user)) /* the client would try again for ever */
         return false;
     if (!refuses_as_etcd(r) && users_source_of(r->api->users, view_of_text(user->name)) != USER_OF_STORE)
         return false;

@@ -29,6 +29,7 @@ void rpc_note_denial(struct rpc *r, enum permission_type permission, struct view
 void rpc_note_failed_login(struct rpc *r, struct view name);
 /* These end the RPC, which is then logged as denied. */
 void rpc_refuse_unauthenticated(struct rpc *r);
+void rpc_refuse_expired(struct rpc *r, const struct user *user); /* if users_has_expired */
 void rpc_refuse(struct rpc *r);       /* the client is unauthenticated, or lacks a permission */
 void rpc_refuse_lease(struct rpc *r); /* the user may not use a lease, or see its keys */
 /* Fails the RPC with GRPC_UNAVAILABLE. Use it instead of rpc_refuse if this member has lost its

@@ -33,7 +33,10 @@ static bool has_outdated_permissions(const struct rpc *r)
 {
     const enum service_code code = r->result->code;
 
-    if (r->execution.users_version == users_version(r->api->users) || r->execution.has_current_users)
+    if (r->execution.has_current_users)
+        return false;
+    if (r->execution.users_version == users_version(r->api->users) &&
+        !users_has_expired(r->api->users, &r->caller.user))
         return false;
     if (r->execution.call_is_read)
         return code == SERVICE_OK || code == SERVICE_NOT_FOUND;

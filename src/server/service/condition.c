@@ -82,6 +82,12 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_USERS_INACTIVE] = {.code = "users_inactive",
                                   .public_message = "users that were imported from etcd are inactive and cannot log "
                                                     "in; an administrator can see their names and activate them"},
+    [CONDITION_ADMINISTRATORS_EXPIRE] = {.code = "administrators_expire",
+                                         .public_message = "the tokens of all administrators expire; an administrator "
+                                                           "can see the details"},
+    [CONDITION_TOKEN_EXPIRES] = {.code = "token_expires",
+                                 .public_message =
+                                     "a token that is in use expires soon; an administrator can see the details"},
     [CONDITION_SECRET_FILE_REFUSED] = {.code = "secret_file_refused"},
     [CONDITION_TLS_FILES_REFUSED] = {.code = "tls_files_refused"},
     [CONDITION_CERTIFICATE_HELD_BACK] = {.code = "certificate_held_back"},

@@ -1,5 +1,6 @@
 #include "server/service/service_auth.h"
 
+#include "base/clock.h"
 #include "server/node.h"
 #include "server/service/service_private.h"
 #include "store/kv/auth_mirror.h"
@@ -44,6 +45,15 @@ bool service_auth_is_known(struct node *n)
 
     node_unlock_unchanged(n, &s);
     return has_joined && service_auth_status(n).is_known;
+}
+
+uint64_t service_auth_time(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const uint64_t time_ms = clocks_settled_time(s, clock_now_ms(), s->envelopes.wall_ms(s->envelopes.clock));
+
+    node_unlock_unchanged(n, &s);
+    return time_ms;
 }
 
 bool service_auth_may_lag(struct node *n)

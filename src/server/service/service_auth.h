@@ -43,6 +43,9 @@ void service_auth_follow(struct node *n, auth_follower *follow, void *context);
 /* Returns false if this member has lost its store, or has not applied the entry by which it joined.
  * The authentication setting may then have changed without the member's knowledge. */
 bool service_auth_is_known(struct node *n);
+/* Returns the Unix time, in milliseconds, by which tokens expire, or 0 if this member cannot tell
+ * it at the moment (clocks_settled_time). It does not block. */
+uint64_t service_auth_time(struct node *n);
 /* Returns whether this member may lack user changes that a read barrier would fetch. That is the
  * case if another member is the leader, or if this member is the leader and has yet to apply the
  * entries of earlier terms. */

@@ -107,9 +107,16 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
     c->entry = service_make_entry(n, command);
 }
 
+static enum auth_outcome check_auth(const struct node *n, const struct auth_change *change)
+{
+    if (auth_change_format(change) >= FORMAT_COMPRESSED && !atomic_load(&n->shared.envelopes.compresses))
+        return AUTH_OLD_FORMAT;
+    return auth_change_check(change);
+}
+
 static void prepare_auth(struct node *n, struct service_call *c, const struct service_write *w)
 {
-    const enum auth_outcome outcome = auth_change_check(w->auth);
+    const enum auth_outcome outcome = check_auth(n, w->auth);
     struct command command = {.op = COMMAND_AUTH, .envelope.origin = w->origin};
     bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
 

@@ -74,6 +74,44 @@ uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t o
     return leader->space.theirs.wall_ms;
 }
 
+static bool agree(int64_t a_ms, int64_t b_ms)
+{
+    return llabs(a_ms - b_ms) <= CLOCKS_TOLERANCE_MS;
+}
+
+static bool is_confirmed_by_peer(const struct shared *s, int64_t offset_ms)
+{
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        if (p->id != 0 && p->clock.is_known && agree(p->clock.offset_ms, offset_ms))
+            return true;
+    }
+    return false;
+}
+
+uint64_t clocks_settled_time(struct shared *s, raft_time now, uint64_t own_ms)
+{
+    struct clocks *c = &s->clocks;
+    const bool leads = raft_is_leader(s->raft);
+    const uint64_t reported_ms = clocks_time_of_leader(s, now, own_ms);
+
+    if (reported_ms == 0) {
+        c->settling_since = 0;
+        return 0;
+    }
+
+    const int64_t offset = leads ? offset_of(reported_ms, now) : peer_find(s, raft_leader(s->raft))->clock.offset_ms;
+    const uint64_t time_ms = (uint64_t)MAX((int64_t)now + offset, 1);
+
+    if (c->settling_since == 0 || !agree(offset, c->settling_offset_ms))
+        c->settling_since = now;
+    c->settling_offset_ms = offset;
+    if (now >= c->settling_since + CLOCKS_SETTLING_REPORTS * s->report_ms)
+        return time_ms;
+    if (!leads)
+        return agree(offset, offset_of(own_ms, now)) ? time_ms : 0;
+    return !shared_has_other_voter(s) || is_confirmed_by_peer(s, offset) ? time_ms : 0;
+}
+
 raft_time clocks_steady_ms(struct clocks *c, raft_time now, uint64_t time_ms)
 {
     const int64_t offset = offset_of(time_ms, now);

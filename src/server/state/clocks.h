@@ -35,6 +35,11 @@ struct clocks {
     /* The time of the last jump in the cluster's time that clocks_steady_ms has seen. If there has
      * been no jump, it is the time of that function's first call. It is 0 before the first call. */
     raft_time steady_since;
+
+    /* Like the previous two fields, for clocks_settled_time and the smaller CLOCKS_TOLERANCE_MS.
+     * `settling_since` is 0 while the member does not know the cluster's time. */
+    int64_t settling_offset_ms;
+    raft_time settling_since;
 };
 
 /* Records `wall_ms`, the wall clock time in a report from the peer `p`. It is 0 if the report has
@@ -46,6 +51,10 @@ uint64_t clocks_time(const struct clocks *c, raft_time now, uint64_t own_ms);
 /* On any member, returns a time that the cluster has reached, or 0 if none is known. A follower
  * trusts neither of its clocks, and returns the time in its leader's last report. */
 uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t own_ms);
+/* On any member, returns the cluster's current time if it can be relied on, or else 0. A new leader
+ * reports its own time until it knows the other clocks, so a time counts only if a second clock
+ * confirms it, or if it has settled. Call this function several times per report interval. */
+uint64_t clocks_settled_time(struct shared *s, raft_time now, uint64_t own_ms);
 /* Returns for how long the cluster's time has been observed to run without jumping by more than
  * CLOCKS_STEP_MS. `time_ms` is the cluster's current time. */
 raft_time clocks_steady_ms(struct clocks *c, raft_time now, uint64_t time_ms);

@@ -210,6 +210,9 @@ constexpr int CLOCKS_TOLERANCE_MS = 5000;
 /* A wall clock counts as having been reset if it jumps by more than this time, relative to the
  * monotonic clock. A larger difference between the clocks of members also raises a condition. */
 constexpr int CLOCKS_STEP_MS = 30000;
+/* Number of report intervals for which the cluster's time must run without a jump, before tokens
+ * expire by a time that no second clock confirms. A new leader corrects its time within one. */
+constexpr unsigned CLOCKS_SETTLING_REPORTS = 2;
 
 /* ---- snapshot transfers ---- */
 

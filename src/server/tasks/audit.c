@@ -152,6 +152,7 @@ static const struct {
     [AUTH_ROLE_GRANT] = {"rights granted", "role"},
     [AUTH_ROLE_REVOKE] = {"rights revoked", "role"},
     [AUTH_SET_RATE_LIMITS] = {"limits set", "name"},
+    [AUTH_USER_SIGN_OUT] = {"login ended", "name"},
 };
 static_assert(countof(auth_deeds) == AUTH_CHANGE_KIND_LAST + 1, "a new kind of change has an event in the server log");
 
@@ -214,6 +215,8 @@ static void audit_auth(const struct entry *e)
     CHECK(auth_change_decode(c.value, &change) == 0);
     if (auth_deeds[change.kind].subject != NULL)
         log_field_append(&details, auth_deeds[change.kind].subject, change.name);
+    if (change.ttl_ms != 0)
+        bytes_printf(&details, " ttl_ms=%" PRIu64, change.ttl_ms != AUTH_TTL_UNLIMITED ? change.ttl_ms : 0);
     if (has_permissions(change.kind))
         append_permissions(&details, &change);
     if (change.kind == AUTH_SET_RATE_LIMITS) {

@@ -6,6 +6,7 @@
 #include "store/kv/kv_auth.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/err.h"
@@ -174,15 +175,23 @@ static bool has_root(const struct auth_record *user)
     return auth_names_have(user->roles, view_of_text(AUTH_ROOT));
 }
 
-static bool can_administer(const struct changing *c, const struct auth_record *user)
+/* For how long a user can log in as an administrator, in ascending order. */
+enum tenure { TENURE_NONE, TENURE_EXPIRING, TENURE_PERMANENT };
+
+static enum tenure tenure_of(const struct changing *c, const struct auth_record *user)
 {
     const bool can_log_in = user->password.size > 0 || user->token.size > 0 || c->change.outside.takes_certificates;
+    const uint64_t expires_ms = auth_user_expires_ms(user);
 
-    return can_log_in && has_root(user);
+    if (!can_log_in || !has_root(user))
+        return TENURE_NONE;
+    if (expires_ms == 0)
+        return TENURE_PERMANENT;
+    return c->applying->origin.time_ms < expires_ms ? TENURE_EXPIRING : TENURE_NONE;
 }
 
-/* Whether the store has one who can log in, other than the user of that name. */
-static enum err find_administrator(const struct changing *c, struct view except, bool *is_found)
+/* Finds the longest tenure among the users other than `except`. */
+static enum err find_administrator(const struct changing *c, struct view except, enum tenure *longest)
 {
     const struct view root = view_of_text(AUTH_ROOT);
     struct auth_key holder = auth_key_of_holder(root, view_of(NULL, 0));
@@ -190,13 +199,14 @@ static enum err find_administrator(const struct changing *c, struct view except,
     struct view name;
     enum err err = 0;
 
-    *is_found = false;
-    while (err == 0 && !*is_found) {
+    *longest = TENURE_NONE;
+    while (err == 0 && *longest != TENURE_PERMANENT) {
         err = next_holder(c, root, &holder, &name);
         if (name.size == 0)
             break;
         err = hold(c, AUTH_USER, name, &user);
-        *is_found = err == 0 && !view_equal(name, except) && can_administer(c, &user.record);
+        if (err == 0 && !view_equal(name, except))
+            *longest = MAX(*longest, tenure_of(c, &user.record));
     }
     bytes_clear(&user.copy);
     return err;
@@ -209,18 +219,21 @@ static bool needs_administrator(const struct changing *c)
     return (c->metadata->is_on || outside->has_file) && !outside->has_administrator;
 }
 
-/* For the user that is to replace the subject. */
+/* For the user that is to replace the subject. The longest tenure must not become shorter. */
 static enum err guard_last_administrator(struct changing *c, const struct auth_record *next)
 {
-    bool has_other = false;
+    const enum tenure before = tenure_of(c, &c->subject.record), after = tenure_of(c, next);
+    enum tenure of_others = TENURE_NONE;
     enum err err = 0;
 
-    if (!needs_administrator(c) || !can_administer(c, &c->subject.record) || can_administer(c, next))
+    if (!needs_administrator(c) || after >= before)
         return 0;
     if (BROKEN(LAST_ADMINISTRATOR_GOES))
         return 0;
-    err = find_administrator(c, next->name, &has_other);
-    return err != 0 || has_other ? err : refuse(c, AUTH_LAST_ADMINISTRATOR);
+    err = find_administrator(c, next->name, &of_others);
+    if (err != 0 || of_others >= before)
+        return err;
+    return refuse(c, MAX(after, of_others) == TENURE_NONE ? AUTH_LAST_ADMINISTRATOR : AUTH_ADMINISTRATORS_EXPIRE);
 }
 
 /* etcd's own guard, which holds whether or not there is such a user or role. */
@@ -244,19 +257,21 @@ static enum err require_root_user(struct changing *c)
 
 static enum err enable_auth(struct changing *c)
 {
-    bool has_administrator = c->change.outside.has_administrator;
+    enum tenure longest = c->change.outside.has_administrator ? TENURE_PERMANENT : TENURE_NONE;
     enum err err = 0;
 
     if (c->metadata->is_on)
         return 0;
     if (c->change.kind == AUTH_ENABLE)
         err = require_root_user(c);
-    if (err == 0 && !has_administrator)
-        err = find_administrator(c, view_of(NULL, 0), &has_administrator);
+    if (err == 0 && longest == TENURE_NONE)
+        err = find_administrator(c, view_of(NULL, 0), &longest);
     if (err != 0)
         return err;
-    if (!has_administrator)
+    if (longest == TENURE_NONE)
         return refuse(c, AUTH_NO_ADMINISTRATOR);
+    if (longest == TENURE_EXPIRING)
+        return refuse(c, AUTH_ADMINISTRATORS_EXPIRE);
     auth_metadata_enable(c->metadata);
     return 0;
 }
@@ -342,11 +357,23 @@ static enum err grant_to_user(struct changing *c, struct auth_record next)
     return err == 0 ? write_holders(c, c->change.roles, c->applying->index) : err;
 }
 
+/* The lifetime of the change's token, which has `default_ttl_ms` unless the change gives a TTL. */
+static struct token_life life_of_token(const struct changing *c, uint64_t default_ttl_ms)
+{
+    struct token_life life = {.ttl_ms = c->change.ttl_ms != 0 ? c->change.ttl_ms : default_ttl_ms};
+
+    if (life.ttl_ms == 0 || life.ttl_ms == AUTH_TTL_UNLIMITED)
+        return (struct token_life){};
+    life.expires_ms = MIN(c->applying->origin.time_ms, UINT64_MAX - life.ttl_ms) + life.ttl_ms;
+    return life;
+}
+
 static enum err add_user(struct changing *c)
 {
     struct auth_record next = {.kind = AUTH_USER,
                                .name = c->change.name,
                                .token = c->change.token,
+                               .token_life = life_of_token(c, 0),
                                .generation = next_revision(c),
                                .no_password = c->change.no_password};
     const enum err err = hold(c, AUTH_USER, c->change.name, &c->subject);
@@ -392,22 +419,75 @@ static enum err revoke_from_user(struct changing *c)
     return err == 0 ? write_holders(c, c->change.roles, 0) : err;
 }
 
+/* The login token depends on the generation (auth/accounts.c). */
+static void end_all_logins(const struct changing *c, struct auth_record *user)
+{
+    user->generation = next_revision(c);
+    user->ended_logins = view_of(NULL, 0);
+}
+
 static enum err set_password(struct changing *c, struct auth_record next)
 {
     if (!next.no_password)
         next.password = c->change.password;
-    next.generation = next_revision(c);
+    end_all_logins(c, &next);
     return replace_user(c, &next);
+}
+
+static bool can_list_ended_login(const struct changing *c, const struct auth_record *user)
+{
+    if (c->change.login_id == AUTH_ALL_LOGINS || c->metadata->totals.bytes >= AUTH_STATE_MAX_BYTES)
+        return false;
+    return user->ended_logins.size / AUTH_LOGIN_ID_SIZE < AUTH_ENDED_LOGINS_MAX;
+}
+
+/* No bound refuses a sign-out. An ID stays in the list even after its token has expired, because
+ * that token can still renew leases, and may have open watches. */
+static enum err sign_out(struct changing *c, struct auth_record next)
+{
+    bytes_auto_t ended = {.limit = BYTES_NO_LIMIT};
+    uint8_t id[AUTH_LOGIN_ID_SIZE];
+
+    if (next.password.size == 0 || auth_login_has_ended(&next, c->change.login_id))
+        return 0;
+    if (!can_list_ended_login(c, &next)) {
+        end_all_logins(c, &next);
+        return put(c, &next);
+    }
+    codec_put_u64(id, c->change.login_id);
+    bytes_append(&ended, next.ended_logins.data, next.ended_logins.size);
+    bytes_append(&ended, id, sizeof id);
+    next.ended_logins = bytes_view(&ended);
+    return put(c, &next);
+}
+
+static void drop_new_token(struct auth_record *user)
+{
+    user->new_token = view_of(NULL, 0);
+    user->new_token_life = (struct token_life){};
+}
+
+static void drop_old_token(struct auth_record *user)
+{
+    user->token = user->new_token;
+    user->token_life = user->new_token_life;
+    drop_new_token(user);
 }
 
 static enum err begin_rotation(struct changing *c, struct auth_record next)
 {
+    const struct token_life newest = next.new_token.size > 0 ? next.new_token_life : next.token_life;
+
+    if (auth_token_has_expired(next.new_token_life, c->applying->origin.time_ms))
+        drop_new_token(&next);
+    if (auth_token_has_expired(next.token_life, c->applying->origin.time_ms))
+        drop_old_token(&next);
     if (next.new_token.size > 0)
         return refuse(c, AUTH_ROTATING);
-    if (next.token.size > 0)
-        next.new_token = c->change.token;
-    else
-        next.token = c->change.token;
+    next.new_token = c->change.token;
+    next.new_token_life = life_of_token(c, newest.ttl_ms);
+    if (next.token.size == 0)
+        drop_old_token(&next);
     return replace_user(c, &next);
 }
 
@@ -416,8 +496,9 @@ static enum err end_rotation(struct changing *c, struct auth_record next)
     if (next.new_token.size == 0)
         return refuse(c, AUTH_NOT_ROTATING);
     if (c->change.kind == AUTH_USER_ROTATE_FINISH)
-        next.token = next.new_token;
-    next.new_token = view_of(NULL, 0);
+        drop_old_token(&next);
+    else
+        drop_new_token(&next);
     return replace_user(c, &next);
 }
 
@@ -479,12 +560,12 @@ static enum err take_role_from_all(struct changing *c)
 
 static enum err remove_role(struct changing *c)
 {
-    bool loses_administrator = false;
+    enum tenure lost = TENURE_NONE;
     enum err err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_ROLE);
 
     if (err == 0 && auth_is_root(c->change.name) && needs_administrator(c))
-        err = find_administrator(c, view_of(NULL, 0), &loses_administrator);
-    if (loses_administrator)
+        err = find_administrator(c, view_of(NULL, 0), &lost);
+    if (lost != TENURE_NONE)
         return refuse(c, AUTH_LAST_ADMINISTRATOR);
     if (err == 0)
         err = take_role_from_all(c);
@@ -587,6 +668,8 @@ static enum err apply(struct changing *c)
     case AUTH_USER_ROTATE_FINISH:
     case AUTH_USER_ROTATE_CANCEL:
         return edit_user(c, end_rotation);
+    case AUTH_USER_SIGN_OUT:
+        return edit_user(c, sign_out);
     case AUTH_ROLE_ADD:
         return add_role(c);
     case AUTH_ROLE_REMOVE:

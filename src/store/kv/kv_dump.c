@@ -14,6 +14,7 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 #include "store/kv/queue/queue_items.h"
+#include "wire/auth/auth.h"
 #include "wire/compression.h"
 
 void kv_dump_pause(uint64_t began, const atomic_bool *cancel)
@@ -138,6 +139,14 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
     return m;
 }
 
+static enum err raise_format_for_user(void *metadata, const struct record *r)
+{
+    struct metadata *m = metadata;
+
+    m->format = MAX(m->format, auth_record_format(r));
+    return 0;
+}
+
 /* Closes the read transaction as soon as the last record is encoded. */
 static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
                         enum dump_kind kind, enum auth_mode auth, struct dump_id *out)
@@ -166,6 +175,8 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
     h->position = p.applied;
     h->config_index = p.config_index;
     h->metadata = kind == DUMP_OF_SNAPSHOT ? p.metadata : metadata_of_backup(p.metadata, kind);
+    if (kind != DUMP_OF_SNAPSHOT && h->metadata.format >= FORMAT_USERS)
+        err = kv_auth_visit_all(t, raise_format_for_user, &h->metadata);
     if (kind != DUMP_OF_SNAPSHOT)
         dump_set_auth_mode(h, p.metadata.auth.is_on ? AUTH_MODE_USERS : auth);
     h->members = p.members;
@@ -173,6 +184,8 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
     d.encoder = dump_encode_header(h, &piece);
     if (kind == DUMP_OF_SNAPSHOT)
         err = kv_rows_visit_all(t, write_row, &d);
+    else /* a backup has plain values in every format */
+        d.encoder.may_be_compressed = false;
     if (err == 0 && h->metadata.format >= FORMAT_USERS)
         err = kv_auth_visit_all(t, write_auth, &d);
     if (err == 0)

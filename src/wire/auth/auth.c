@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/advice.h"
 #include "base/check.h"
@@ -285,6 +286,52 @@ bool auth_has_rate_limits(const struct rate_limits *limits)
     return limits->requests != 0 || limits->write_bytes != 0 || limits->watches != 0;
 }
 
+bool auth_login_has_ended(const struct auth_record *user, uint64_t login_id)
+{
+    for (size_t at = 0; at < user->ended_logins.size; at += AUTH_LOGIN_ID_SIZE) {
+        if (codec_get_u64(user->ended_logins.data + at) == login_id)
+            return true;
+    }
+    return false;
+}
+
+uint64_t auth_user_expires_ms(const struct auth_record *user)
+{
+    if (user->password.size > 0 || user->token_life.expires_ms == 0)
+        return 0;
+    if (user->new_token.size > 0 && user->new_token_life.expires_ms == 0)
+        return 0;
+    return MAX(user->token_life.expires_ms, user->new_token_life.expires_ms);
+}
+
+static void walk_life(struct codec *c, struct token_life *life, struct view token)
+{
+    codec_u64(c, &life->ttl_ms);
+    codec_u64(c, &life->expires_ms);
+
+    codec_require(c, life->ttl_ms <= RECORD_TTL_MAX_MS && life->ttl_ms <= life->expires_ms);
+    codec_require(c, life->ttl_ms != 0 || life->expires_ms == 0);
+    codec_require(c, life->ttl_ms == 0 || token.size > 0);
+}
+
+static bool has_extension(const struct auth_record *r)
+{
+    return r->token_life.ttl_ms != 0 || r->new_token_life.ttl_ms != 0 || r->ended_logins.size > 0;
+}
+
+/* The extension is absent unless it is needed, so other records are the same in all formats. */
+static void walk_user_extension(struct codec *c, struct auth_record *r)
+{
+    if (c->decoding ? c->in.size == 0 : !has_extension(r))
+        return;
+    walk_life(c, &r->token_life, r->token);
+    walk_life(c, &r->new_token_life, r->new_token);
+    codec_view(c, &r->ended_logins, (size_t)AUTH_ENDED_LOGINS_MAX * AUTH_LOGIN_ID_SIZE);
+
+    codec_require(c, r->ended_logins.size % AUTH_LOGIN_ID_SIZE == 0);
+    codec_require(c, has_extension(r));
+}
+
 static void walk_user(struct codec *c, struct auth_record *r)
 {
     codec_u64(c, &r->generation);
@@ -308,6 +355,8 @@ static void walk_value(struct codec *c, struct auth_record *r)
         codec_view(c, &r->permissions, AUTH_LIST_MAX_BYTES);
         codec_require(c, are_sorted_permissions(r->permissions));
     }
+    if (r->kind == AUTH_USER)
+        walk_user_extension(c, r);
     if (r->kind == AUTH_RATE_LIMITS) {
         auth_walk_rate_limits(c, &r->limits);
         codec_require(c, auth_has_rate_limits(&r->limits));
@@ -354,6 +403,15 @@ enum err auth_record_decode(struct view key, struct view value, struct auth_reco
         return ERR_MALFORMED;
     walk_value(&c, &r);
     return codec_finish_to(&c, out, &r, sizeof r);
+}
+
+unsigned auth_record_format(const struct record *r)
+{
+    struct auth_record decoded;
+
+    if (auth_record_decode(r->key, r->value, &decoded) == 0 && has_extension(&decoded))
+        return FORMAT_COMPRESSED;
+    return FORMAT_USERS;
 }
 
 uint64_t auth_record_bytes(const struct record *r)

@@ -106,6 +106,21 @@ struct rate_limits {
 };
 bool auth_has_rate_limits(const struct rate_limits *limits);
 
+/* The lifetime of a token. Both fields are 0 if the token does not expire. */
+struct token_life {
+    uint64_t ttl_ms;
+    uint64_t expires_ms; /* a Unix time, by the cluster's clock (server/state/clocks.h) */
+};
+static inline bool auth_token_has_expired(struct token_life life, uint64_t time_ms)
+{
+    return life.expires_ms != 0 && time_ms >= life.expires_ms;
+}
+
+/* Each login has a random ID, which is neither of these two. */
+#define AUTH_NO_LOGIN      UINT64_C(0)
+#define AUTH_ALL_LOGINS    UINT64_MAX
+#define AUTH_LOGIN_ID_SIZE 8u
+
 /* A decoded record. Fields that do not apply to its kind are 0. The lists are sorted and have no
  * duplicates. */
 struct auth_record {
@@ -119,11 +134,14 @@ struct auth_record {
     struct view token;     /* the hash of a random token; empty: no token */
     struct view new_token; /* the new token's hash during a rotation, while both tokens are valid */
     /* The auth revision (a counter of changes, see struct auth_status) at which the user was added
-     * or last given a password. */
+     * or last given a password, or at which all of its logins were last ended. */
     uint64_t generation;
     /* True if the user was added with etcd's no_password option. AUTH_USER_SET_PASSWORD does not
      * give such a user a password. */
     bool no_password;
+    /* A record in which any of these three is set needs FORMAT_COMPRESSED. */
+    struct token_life token_life, new_token_life;
+    struct view ended_logins; /* the IDs of this generation's logins that have signed out */
 
     struct rate_limits limits; /* AUTH_RATE_LIMITS; at least one limit is not 0 */
 };
@@ -134,6 +152,12 @@ static inline bool auth_user_is_inactive(const struct auth_record *user, uint64_
 {
     return inactive_revision != 0 && user->generation == inactive_revision;
 }
+
+bool auth_login_has_ended(const struct auth_record *user, uint64_t login_id);
+/* Returns the time from which the user has only expired tokens. The result is 0 if the user has a
+ * password, a token without a lifetime, or no token. Certificates do not count, because nothing
+ * shows whether the user has one. */
+uint64_t auth_user_expires_ms(const struct auth_record *user);
 
 /* In the store and in dumps, an auth_record is a struct record. Its key consists of the kind and
  * the name, so records sort in that order. The name of an AUTH_HOLDER record, which states that a
@@ -157,6 +181,8 @@ void auth_record_encode(const struct auth_record *r, struct bytes *value);
 /* Decodes a record. *out points into `key` and `value`. Returns 0 or ERR_MALFORMED. */
 enum err auth_record_decode(struct view key, struct view value, struct auth_record *out);
 enum err auth_key_decode(struct view key, struct auth_record *out); /* sets only kind and name */
+/* Returns the oldest format of a store or dump that may contain the record. */
+unsigned auth_record_format(const struct record *r);
 
 /* Returns the number of bytes that a record counts towards AUTH_STATE_MAX_BYTES. */
 uint64_t auth_record_bytes(const struct record *r);

@@ -51,6 +51,12 @@ const char *auth_outcome_text(enum auth_outcome outcome)
                "roles";
     case AUTH_STATE_TOO_LARGE:
         return "all users, roles and rate limits together are limited to 64 MiB: remove some first";
+    case AUTH_ADMINISTRATORS_EXPIRE:
+        return "the tokens of all administrators would expire: first create an administrator whose token has no TTL, "
+               "with \"raftctl user add NAME admin\"";
+    case AUTH_OLD_FORMAT:
+        return "tokens with a TTL and signing out need store format 9: upgrade all members, and wait until \"raftctl "
+               "status\" shows that format";
     }
     return "success";
 }
@@ -106,6 +112,7 @@ static enum auth_outcome check_subject(const struct auth_change *change)
     case AUTH_USER_ROTATE:
     case AUTH_USER_ROTATE_FINISH:
     case AUTH_USER_ROTATE_CANCEL:
+    case AUTH_USER_SIGN_OUT:
         return is_valid ? AUTH_DONE : AUTH_USER_NOT_FOUND;
     case AUTH_ROLE_ADD:
         return check_new_name(change->name, AUTH_ROLE_NAME_EMPTY);
@@ -153,6 +160,7 @@ bool auth_change_restricts(const struct auth_change *change)
     case AUTH_ROLE_REMOVE:
     case AUTH_ROLE_REVOKE:
     case AUTH_SET_RATE_LIMITS:
+    case AUTH_USER_SIGN_OUT:
         break;
     }
     return true;
@@ -178,7 +186,23 @@ static bool is_whole_list_of_permissions(struct view list)
     return list.size == 0;
 }
 
-/* All kinds have all fields, and ignore those that they do not use. */
+unsigned auth_change_format(const struct auth_change *change)
+{
+    return change->kind == AUTH_USER_SIGN_OUT || change->ttl_ms != 0 ? FORMAT_COMPRESSED : FORMAT_USERS;
+}
+
+/* The TTL is absent unless it is given, so other changes are the same in all formats. */
+static void walk_ttl(struct codec *c, struct auth_change *change)
+{
+    if (c->decoding ? c->in.size == 0 : change->ttl_ms == 0)
+        return;
+    codec_u64(c, &change->ttl_ms);
+
+    codec_require(c, change->ttl_ms != 0 && change->token.size > 0);
+    codec_require(c, change->ttl_ms <= RECORD_TTL_MAX_MS || change->ttl_ms == AUTH_TTL_UNLIMITED);
+}
+
+/* All kinds have all fields up to the rate limits, and ignore those that they do not use. */
 static void walk_change(struct codec *c, struct auth_change *change)
 {
     uint8_t kind = (uint8_t)change->kind;
@@ -195,7 +219,12 @@ static void walk_change(struct codec *c, struct auth_change *change)
     codec_view(c, &change->roles, AUTH_LIST_MAX_BYTES);
     codec_view(c, &change->permissions, AUTH_LIST_MAX_BYTES);
     auth_walk_rate_limits(c, &change->limits);
+    if (kind == AUTH_USER_ADD || kind == AUTH_USER_ROTATE)
+        walk_ttl(c, change);
+    if (kind == AUTH_USER_SIGN_OUT)
+        codec_u64(c, &change->login_id);
 
+    codec_require(c, kind != AUTH_USER_SIGN_OUT || change->login_id != AUTH_NO_LOGIN);
     codec_require(c, kind >= AUTH_ENABLE && kind <= AUTH_CHANGE_KIND_LAST);
     codec_require(c, kind != AUTH_USER_ROTATE || change->token.size > 0);
     codec_require(c, is_whole_list_of_names(change->roles));

@@ -21,7 +21,7 @@ enum auth_change_kind {
     AUTH_ENABLE_ANY_ADMIN = 2, /* requires only that some administrator can log in */
     AUTH_DISABLE = 3,
 
-    AUTH_USER_ADD = 4,          /* name; password, no_password, token, roles, permissions */
+    AUTH_USER_ADD = 4,          /* name; password, no_password, token, ttl_ms, roles, permissions */
     AUTH_USER_REMOVE = 5,       /* name. Also removes the user's rate limits */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
     /* Uses name, roles and permissions. Granting a role or permission that the user already has is
@@ -31,7 +31,8 @@ enum auth_change_kind {
     AUTH_USER_REVOKE = 8, /* name; roles, permissions. The user must have all of them */
     /* Uses name and token. Begins a rotation, during which both the user's old token and `token`
      * are valid. If the user has no token yet, no rotation is needed, and `token` becomes the
-     * user's only token. */
+     * user's only token. Expired tokens are dropped first. If `ttl_ms` is 0, the token has the TTL
+     * of the user's newest token. */
     AUTH_USER_ROTATE = 9,
     AUTH_USER_ROTATE_FINISH = 10, /* name. Only the new token remains valid */
     AUTH_USER_ROTATE_CANCEL = 11, /* name. Only the old token remains valid */
@@ -41,11 +42,16 @@ enum auth_change_kind {
     AUTH_ROLE_GRANT = 14,  /* name, one permission; replaces the role's permission for that range */
     AUTH_ROLE_REVOKE = 15, /* name, one permission, whose access is ignored */
 
-    AUTH_SET_RATE_LIMITS = 16 /* name, limits. The name need not belong to a stored user */
+    AUTH_SET_RATE_LIMITS = 16, /* name, limits. The name need not belong to a stored user */
+
+    /* Uses name and login_id. Ends that login, or all of the user's logins if the record has no
+     * space for another ID. */
+    AUTH_USER_SIGN_OUT = 17
 };
-#define AUTH_CHANGE_KIND_LAST AUTH_SET_RATE_LIMITS
+#define AUTH_CHANGE_KIND_LAST AUTH_USER_SIGN_OUT
 
 #define AUTH_LIMIT_UNCHANGED UINT64_MAX
+#define AUTH_TTL_UNLIMITED   UINT64_MAX
 
 /* Information from the options of the proposing member. The store needs it to reject a change that
  * would lock out the last administrator. It is part of the entry, because applying an entry must
@@ -68,6 +74,9 @@ struct auth_change {
     struct view roles, permissions; /* lists (auth.h), in any order */
     struct rate_limits limits;      /* each may be AUTH_LIMIT_UNCHANGED */
     struct auth_outside outside;
+    /* The lifetime of `token` from the entry's time, or AUTH_TTL_UNLIMITED; 0: not given. */
+    uint64_t ttl_ms;
+    uint64_t login_id; /* may be AUTH_ALL_LOGINS */
 };
 
 /* The outcome of a change. The comments give the gRPC status code (3 is InvalidArgument, 9 is
@@ -98,7 +107,10 @@ enum auth_outcome {
     AUTH_ROTATING,         /* AUTH_USER_ROTATE: the last rotation is not finished */
     AUTH_NOT_ROTATING,     /* there is no rotation to finish or to cancel */
     AUTH_RECORD_TOO_LARGE, /* a list would exceed AUTH_LIST_MAX_BYTES */
-    AUTH_STATE_TOO_LARGE   /* the records would exceed AUTH_STATE_MAX_BYTES */
+    AUTH_STATE_TOO_LARGE,  /* the records would exceed AUTH_STATE_MAX_BYTES */
+    /* Authentication would be enabled, and the credentials of all administrators would expire. */
+    AUTH_ADMINISTRATORS_EXPIRE,
+    AUTH_OLD_FORMAT /* the cluster does not have auth_change_format yet; only from the service */
 };
 /* Returns raftd's own message for an outcome: the cause and the remedy, without a full stop. The
  * message contains no user or role name. */
@@ -111,6 +123,8 @@ enum auth_outcome auth_change_check(const struct auth_change *change);
  * throttle a client. That is every kind except additions and grants. A store must accept such a
  * change even if it has reached its size limit. */
 bool auth_change_restricts(const struct auth_change *change);
+/* Returns the oldest format whose log may contain the change. */
+unsigned auth_change_format(const struct auth_change *change);
 
 void auth_change_encode(const struct auth_change *in, struct bytes *out);
 /* Decodes a change. *out points into `in`. Returns ERR_MALFORMED for an invalid encoding, and for a

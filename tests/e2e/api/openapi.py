@@ -271,13 +271,14 @@ def users():
     call("setAuthentication", 409, body={"on": True})
     admin = call("addUser", body={"name": "ops", "rights": ["admin"]}, force=False).body["token"]
     ordinary = call("addUser", body={"name": "web", "rights": ["write"]}).body["token"]
-    call("addUser", body={"name": "old"})
+    call("addUser", body={"name": "old", "ttl": 3600})
     call("addUser", 409, body={"name": "old"})
     etcd("auth/role/add", name="reader")
     etcd("auth/role/grant", name="reader", perm={"key": base64_of("a"), "range_end": base64_of("c")})
     etcd("auth/user/grant", user="old", role="reader")
     changes = {"grantPermissions": {"rights": ["read:app/"]}, "revokePermissions": {"rights": ["read:app/"]},
-               "rotateToken": {}, "setRateLimits": {"requests": 1, "write_bytes": 4096, "watches": 1}, "removeUser": {}}
+               "rotateToken": {"ttl": 60}, "setRateLimits": {"requests": 1, "write_bytes": 4096, "watches": 1},
+               "removeUser": {}}
     for name, fields in changes.items():
         call(name, body={"name": "old", **fields}, force=False)
         call(name, 404, body={"name": "none", **fields})
@@ -286,6 +287,7 @@ def users():
     call("setAuthentication", body={"on": True}, force=False)
     call("setAuthentication", body={"on": True}, dry_run=True)
     call("removeUser", 409, body={"name": "ops"})
+    call("signOut")
     return admin, ordinary
 
 

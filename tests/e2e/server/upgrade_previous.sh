@@ -121,6 +121,8 @@ run "$new" 2
 eventually "member 1 leads" 10 lead 1
 send_zeros
 check "beside the release, a value is not compressed ($received bytes)" [ "$received" -gt 1000000 ]
+answers POST 1 /users/add 409 -d '{"name":"job","ttl":60}'
+equals "and a token cannot have a TTL" old_format "$(header Raftd-Cause)"
 run "$new" 3
 curl -sN "localhost:$(port 2)/db/?watch&prefix=latest/&since=${stages[released]}" -o "$dir/watch" &
 watch=$!
@@ -164,4 +166,7 @@ check "a backup is taken" curl -sf -m "$patience" -o "$dir/backup" "localhost:$(
 check "the release restores it" "$old" restore -name n5 "$dir/backup" "$dir/node.5"
 RAFTD_ELECTION_TIMEOUT=1000 run "$old" 5
 check "with the values that were compressed" has_samples 5 compressed compressed
+answers POST 1 /users/add 200 -L -d '{"name":"job","ttl":60}'
+check "a backup with a token's TTL is taken" curl -sf -m "$patience" -o "$dir/backup" "localhost:$(port 1)/backup"
+matches "the release refuses it" 'format' "$(stderr_of "$old" restore -name n6 "$dir/backup" "$dir/node.6")"
 finish
