@@ -285,7 +285,8 @@ START_TEST(a_sign_out_ends_one_login)
 }
 END_TEST
 
-constexpr uint64_t DAY_MS = UINT64_C(24) * 3600 * 1000, END_MS = 1000 * DAY_MS;
+constexpr uint64_t DAY_MS = UINT64_C(24) * 3600 * 1000;
+constexpr uint64_t END_MS = 1000 * DAY_MS;
 
 /* Its token is its name, and ends at END_MS. */
 static void put_expiring(const char *name, uint64_t ttl_ms, struct view roles)

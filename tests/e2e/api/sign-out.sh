@@ -37,7 +37,7 @@ for n in 2 3; do
     eventually "member $n is ready" 10 ready $n
 done
 eventually "all have a vote" 10 has_voters "$(port 1)" 3
-answers PUT 1 /db/k 200 -L -d v
+answers PUT 1 /db/k 201 -L -d v
 http POST 1 /users/add -L -d '{"name":"web","rights":"read"}'
 static=$(text_of token)
 signs_out "without authentication there is no login" false none 1

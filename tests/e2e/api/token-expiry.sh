@@ -29,6 +29,10 @@ shows_condition() { # N CODE
     [[ $body == *"\"code\":\"$2\""* ]]
 }
 
+shows_no_condition() { # N CODE
+    ! shows_condition "$@" && [ "$status" = 200 ]
+}
+
 # is_refused TOKEN N: waits for 401, and fails the test if the token works meanwhile.
 is_refused() {
     if gets 200 "$1" "$2"; then abort "member $2 never accepts the expired token"; fi
@@ -43,7 +47,7 @@ for n in 2 3; do
     eventually "member $n is ready" 10 ready $n
 done
 eventually "all have a vote" 10 has_voters "$(port 1)" 3
-answers PUT 1 /db/k 200 -L -d v
+answers PUT 1 /db/k 201 -L -d v
 
 # ---- the last administrator ----
 
@@ -81,7 +85,7 @@ for wrong in 1 3; do
     brief=$(text_of token)
     for n in 1 2 3; do eventually "nor extend one at member $n" 10 gets 401 "$brief" $n; done
     set_clock 0 $wrong
-    eventually "the clock is right again" 20 fails shows_condition "$(leader)" clock_differs
+    eventually "the clock is right again" 20 shows_no_condition "$(leader)" clock_differs
 done
 
 # ---- two days pass, except on member 3 ----
@@ -89,7 +93,7 @@ done
 change add "{\"name\":\"service\",\"rights\":\"read\",\"ttl\":$((5 * day / 2))}"
 service=$(text_of token)
 eventually "a long-lived token is in use" 10 gets 200 "$service" 1
-check "there is no warning yet" fails shows_condition 1 token_expires
+check "there is no warning yet" shows_no_condition 1 token_expires
 as "$admin" GET 1 /backup
 cp body backup.dump
 watch_with "$job" 3
@@ -138,7 +142,7 @@ change rotate '{"name":"job"}'
 matches "a valid one is kept" '"tokens":2,"expires":"[^"]*","new_token_expires"' "$body"
 change rotate '{"name":"service","ttl":0}'
 change rotate '{"name":"service","finish":true}'
-eventually "a finished rotation ends the warning" 10 fails shows_condition 1 token_expires
+eventually "a finished rotation ends the warning" 10 shows_no_condition 1 token_expires
 eventually "the audit log has the TTL" 10 grep -q "user_add.*\"name\":\"job\",\"ttl_ms\":${day}000" audit.1
 greps_nothing "and no log has a token" -F -e "$job" -e "$service" audit.? node.?.log
 
