@@ -1,7 +1,7 @@
 /* timed_token.h -- login tokens that expire (raftd-etcd(7), Tokens).
  *
- * A timed token contains the hash of a user's login token (accounts.h), a deadline, a random ID, and
- * an HMAC of these under the cluster's login key. Every member can therefore verify it without
+ * A timed token contains the hash of a user's login token (accounts.h), a deadline, a random ID,
+ * and an HMAC of these under the cluster's login key. Every member can therefore verify it without
  * shared state. It is revoked together with the login token, or by its ID when the client signs
  * out. The hash does not reveal the login token.
  *

@@ -360,12 +360,12 @@ START_TEST(administrators_that_all_expire_raise_a_warning)
     auth_names_append(&root, V(AUTH_ROOT));
     put_expiring("guest", DAY_MS, bytes_view(&root));
     stored_put_user("ann", "@root");
-    ck_assert_str_eq(users_expiry_warnings(test_users()).of_administrators.text, "");
+    ck_assert(users_expiry_warnings(test_users()).of_administrators.text[0] == '\0');
     load(FILE_LINE("ann read"));
     const struct expiry_warnings warnings = users_expiry_warnings(test_users());
     ck_assert_ptr_nonnull(strstr(warnings.of_administrators.text, "guest"));
     load(FILE_LINE("ann admin"));
-    ck_assert_str_eq(users_expiry_warnings(test_users()).of_administrators.text, "");
+    ck_assert(users_expiry_warnings(test_users()).of_administrators.text[0] == '\0');
 }
 END_TEST
 

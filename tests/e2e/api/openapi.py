@@ -295,7 +295,8 @@ def redirects(follower):
     call("setRateLimits", 404, body={"name": "old", "requests": 1}, port=follower)
     call("setAuthentication", body={"on": True}, dry_run=True, port=follower)
     call("addUser", body={"name": "old"})
-    for_any_member = ("checkYaml", "invite", "reportArchive", "requestScheduledBackup")
+    for_any_member = ("checkYaml", "invite", "reportArchive", "requestScheduledBackup",
+                      "signOut")  # which redirects only a login; see sign-out.sh
     for o in call.operations:
         if o.name == "getTtl" or (o.method != "GET" and o.name not in for_any_member):
             location = call(o.name, 307, port=follower, **o.example).headers["Location"]

@@ -61,6 +61,7 @@ answers POST 1 /user/sign-out 401
 kept=$(log_in 1) first=$(log_in 1) second=$(log_in 2) late=$(log_in 2)
 differs "each login has its own token" "$kept" "$first"
 watch_with "$first" 3
+answers POST 2 /user/sign-out 307 -H "Authorization: Bearer $first"
 signs_out "a sign-out is redirected to the leader" true "$first" 2
 signs_out "or forwarded" true "$second" 2 -H 'Raftd-Forward: 1' --max-redirs 0
 for n in 1 2 3; do
