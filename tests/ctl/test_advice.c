@@ -35,6 +35,7 @@ END_TEST
 START_TEST(other_errors_keep_the_words_of_the_member)
 {
     expect("unauthorized", "bad_certificate", MESSAGE);
+    expect("unauthorized", "token_expired", MESSAGE);
     expect("not_leader", "other_profile", MESSAGE);
     expect("no_leader", "needs_majority", MESSAGE);
     expect("conflict", "of_a_later_release", MESSAGE);

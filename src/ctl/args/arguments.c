@@ -94,6 +94,13 @@ static uint64_t parse_long_time_ms(const struct ctl_option *o, const char *text)
     return parse_time_ms(o, text);
 }
 
+static struct amount parse_ttl_ms(const struct subcommand *s, const struct ctl_option *o, const char *text)
+{
+    const bool may_be_zero = (s->traits & TTL_MAY_BE_ZERO) != 0;
+
+    return (struct amount){.is_given = true, .value = may_be_zero ? parse_delay_ms(o, text) : parse_time_ms(o, text)};
+}
+
 static struct when parse_when(const struct ctl_option *o, const char *text)
 {
     struct when when = {};
@@ -213,6 +220,9 @@ static void store_option(struct arguments *args, const struct subcommand *s, con
         break;
     case KIND_LONG_TIME:
         *(KIND_LONG_TIME_TYPE *)field = parse_long_time_ms(o, text);
+        break;
+    case KIND_TTL:
+        *(KIND_TTL_TYPE *)field = parse_ttl_ms(s, o, text);
         break;
     case KIND_WHEN:
         *(KIND_WHEN_TYPE *)field = parse_when(o, text);

@@ -39,6 +39,7 @@ struct before {
 #define KIND_TIME_TYPE      uint64_t
 #define KIND_DELAY_TYPE     uint64_t
 #define KIND_LONG_TIME_TYPE uint64_t
+#define KIND_TTL_TYPE       struct amount
 #define KIND_WHEN_TYPE      struct when
 #define KIND_BEFORE_TYPE    struct before
 

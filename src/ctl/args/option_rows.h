@@ -57,7 +57,7 @@ OPTION(OPTION_MISSING, KIND_FLAG, missing, "missing", .text = "restore only the 
 OPTION(OPTION_IGNORE_BACKUP_AUTH, KIND_FLAG, ignore_backup_auth, "ignore-backup-auth",
        .text = "restore into a cluster with weaker authentication")
 OPTION(OPTION_IN_PARTS, KIND_FLAG, in_parts, "in-parts", .text = "split a change that is too large for one transaction")
-OPTION(OPTION_TTL, KIND_TIME, ttl_ms, "ttl", "TIME", .text = "the TTL of the key, or the certificate lifetime",
+OPTION(OPTION_TTL, KIND_TTL, ttl_ms, "ttl", "TIME", .text = "the TTL of the key, token or certificate",
        .stage = STAGE_BEFORE_CLIENT)
 OPTION(OPTION_FAIR, KIND_FLAG, fair, "fair", .text = "wait for the lock in the order of arrival")
 OPTION(OPTION_IF_ETAG, KIND_NUMBER, if_etag, "if-etag", "N", .text = "only if the key has this ETag")

@@ -32,6 +32,7 @@ enum option_kind {
     KIND_TIME,      /* a time above 0; without a unit, in seconds */
     KIND_DELAY,     /* the same, but it may be 0 */
     KIND_LONG_TIME, /* a time above 0 that requires a unit */
+    KIND_TTL,       /* KIND_TIME, or KIND_DELAY with the trait TTL_MAY_BE_ZERO */
     KIND_WHEN,      /* a revision or a point in time (when.h) */
     KIND_BEFORE     /* a history position, or KIND_WHEN with the trait BEFORE_IS_WHEN */
 };

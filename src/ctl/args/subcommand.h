@@ -27,7 +27,8 @@ enum trait {
     BEFORE_IS_WHEN = 1 << 7,
     REPEATS_PREFIX = 1 << 8, /* -prefix may be given several times */
     /* The operand is a prefix too, so only the order shows the direction of the change. */
-    PREFIX_COMES_FIRST = 1 << 9
+    PREFIX_COMES_FIRST = 1 << 9,
+    TTL_MAY_BE_ZERO = 1 << 10 /* -ttl 0 removes a lifetime that would be inherited */
 };
 
 /* A row without a name ends the table. Rows with the same name are adjacent, and differ in their

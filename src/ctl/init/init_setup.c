@@ -103,7 +103,7 @@ static char *take_dir(const char *typed)
 
 void setup_choose_expiry(struct setup *s, const struct arguments *args)
 {
-    s->end = time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : INIT_DEFAULT_TTL_S);
+    s->end = time(NULL) + (args->ttl_ms.is_given ? (time_t)((args->ttl_ms.value + 999) / 1000) : INIT_DEFAULT_TTL_S);
 }
 
 struct setup *setup_new(const struct arguments *args)

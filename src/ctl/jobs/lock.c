@@ -63,7 +63,7 @@ static uint64_t time_of(const struct lock *lock, enum moment moment)
 static void lock_init(struct lock *lock, struct ctl *ctl)
 {
     struct operand name = operand_parse(ctl->args.operands[0]);
-    uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : LOCK_DEFAULT_TTL_MS;
+    uint64_t ttl_ms = ctl->args.ttl_ms.is_given ? ctl->args.ttl_ms.value : LOCK_DEFAULT_TTL_MS;
     char host[HOST_NAME_MAX + 1] = "";
 
     *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT, .is_fair = ctl->args.fair};

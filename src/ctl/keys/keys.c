@@ -175,8 +175,8 @@ static struct request write_request(const struct arguments *args, const char *me
 {
     struct request r = {.http.method = method, .at_most_once = true};
 
-    if (args->ttl_ms != 0)
-        http_set_path(&r.http, "/db/%s?ttl=%" PRIu64 "ms", key->encoded, args->ttl_ms);
+    if (args->ttl_ms.is_given)
+        http_set_path(&r.http, "/db/%s?ttl=%" PRIu64 "ms", key->encoded, args->ttl_ms.value);
     else
         http_set_path(&r.http, "/db/%s", key->encoded);
     if (args->if_etag != 0)

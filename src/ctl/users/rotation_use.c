@@ -42,7 +42,10 @@ static void object_to_use(const struct arguments *args, const json_t *user, cons
 {
     const char *which = args->finish ? "old" : "new";
     const uint64_t age_ms = args->finish ? age_ms_of(user, "old_token_last_use_ms") : new_token_age_ms(user);
+    const bool has_expired = field_is_true(user, args->finish ? "expired" : "new_token_expired");
 
+    if (has_expired)
+        return;
     if (age_ms < TOKEN_UNUSED_MS)
         consent_object_unless_forced(
             args, PROBLEM_IN_USE, "the %s token of %s was used %s ago. Give its clients the other token and wait %s",

@@ -10,6 +10,7 @@
 
 #include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
+#include "ctl/args/when.h"
 #include "ctl/client/fields.h"
 #include "ctl/client/token.h"
 #include "ctl/ctl.h"
@@ -106,21 +107,71 @@ static void hand_over_token(const struct arguments *args, json_t *response, int 
     output_flush();
 }
 
+/* Release 0.9.0 ignores "ttl". It is the last release that cannot predict a write. */
+static void add_ttl_or_exit(struct ctl *ctl, json_t *body)
+{
+    const struct amount ttl_ms = ctl->args.ttl_ms;
+
+    if (!ttl_ms.is_given)
+        return;
+    if (ttl_ms.value != 0 && !client_can_predict(&ctl->client))
+        errx(EXIT_REFUSED, "a leader of release 0.9.0 or earlier cannot issue a token with -ttl: upgrade all members");
+    json_object_set_new(body, "ttl", json_integer((json_int_t)((ttl_ms.value + 999) / 1000)));
+}
+
+static bool is_rotating(const json_t *response)
+{
+    return field_number(response, "tokens") > 1;
+}
+
+/* Returns "" if the token does not expire. */
+static struct when_words expiry_of_new_token(const json_t *response)
+{
+    return when_with_zone(field_text(response, is_rotating(response) ? "new_token_expires" : "expires"));
+}
+
+/* A member of release 0.9.0 may have become the leader since add_ttl_or_exit. */
+static bool has_ignored_ttl(const struct arguments *args, const json_t *response)
+{
+    return args->ttl_ms.value != 0 && expiry_of_new_token(response).text[0] == '\0';
+}
+
+static void remove_token_file(const struct arguments *args)
+{
+    if (args->out != NULL)
+        (void)remove(args->out);
+}
+
+static void report_expiry(const json_t *response)
+{
+    const struct when_words expiry = expiry_of_new_token(response);
+
+    if (expiry.text[0] != '\0')
+        warnx("the %s expires at %s", is_rotating(response) ? "new token" : "token", expiry.text);
+}
+
 /* The file of -out is made first: a token that cannot be saved would be lost. The caller owns the
  * response. */
-static json_t *make_token_or_exit(struct ctl *ctl, const json_t *body)
+static json_t *make_token_or_exit(struct ctl *ctl, json_t *body)
 {
+    add_ttl_or_exit(ctl, body);
     const int file = ctl->args.out != NULL ? token_file_create(ctl->args.out) : -1;
     const enum outcome outcome = post(ctl, body, "?");
 
-    if (outcome != OUTCOME_DONE && ctl->args.out != NULL)
-        (void)remove(ctl->args.out);
+    if (outcome != OUTCOME_DONE)
+        remove_token_file(&ctl->args);
     if (outcome == OUTCOME_UNKNOWN)
         warnx("no token was received: if user list shows the change, revert it (user remove, or rotate -cancel)");
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);
     json_t *response = report(ctl);
+    if (has_ignored_ttl(&ctl->args, response)) {
+        remove_token_file(&ctl->args);
+        errx(EXIT_REFUSED, "the leader ignored -ttl, so the token was discarded: revert the change (user remove, or "
+                           "rotate -cancel), and upgrade all members");
+    }
     hand_over_token(&ctl->args, response, file);
+    report_expiry(response);
     return response;
 }
 
@@ -136,21 +187,25 @@ int run_user_add(struct ctl *ctl)
     return EXIT_DONE;
 }
 
-static void offer_finish(const struct arguments *args, const char *name)
+static void offer_finish(const struct arguments *args, const json_t *response)
 {
+    const char *name = field_text(response, "name");
+    const struct when_words expiry = when_with_zone(field_text(response, "expires"));
     bytes_auto_t word = {.limit = BYTES_NO_LIMIT};
 
     if (name[0] == '-')
         bytes_append_text(&word, "-- ");
     shell_quote(&word, name);
-    warnx("the old token is valid until you run: %s user rotate -finish %.*s", args->invocation, (int)word.size,
-          word.data);
+    warnx("the old token is valid until %s%syou run: %s user rotate -finish %.*s", expiry.text,
+          expiry.text[0] != '\0' ? ", or until " : "", args->invocation, (int)word.size, word.data);
 }
 
 int run_user_rotate(struct ctl *ctl)
 {
     if (ctl->args.finish + ctl->args.cancel + (ctl->args.out != NULL) > 1)
         errx(EXIT_USAGE, "user rotate takes only one of -out, -finish and -cancel");
+    if ((ctl->args.finish || ctl->args.cancel) && ctl->args.ttl_ms.is_given)
+        errx(EXIT_USAGE, "-ttl applies to a new token, and -finish and -cancel issue none");
     json_auto_t *body = body_of_operands(&ctl->args);
 
     if (ctl->args.finish || ctl->args.cancel) {
@@ -160,8 +215,8 @@ int run_user_rotate(struct ctl *ctl)
         return EXIT_DONE;
     }
     json_auto_t *response = make_token_or_exit(ctl, body);
-    if (field_number(response, "tokens") > 1)
-        offer_finish(&ctl->args, field_text(response, "name"));
+    if (is_rotating(response))
+        offer_finish(&ctl->args, response);
     return EXIT_DONE;
 }
 

@@ -3,6 +3,7 @@
 #include <err.h>
 #include <string.h>
 
+#include "ctl/args/when.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -50,14 +51,33 @@ static void add_source(struct bytes *cells, const json_t *user)
         add_item(cells, ", ", "inactive");
 }
 
+/* The fields in which a member reports the expiry of one of a user's tokens. */
+struct expiry_fields {
+    const char *time, *has_passed;
+};
+static const struct expiry_fields current_token = {"expires", "expired"};
+static const struct expiry_fields new_token = {"new_token_expires", "new_token_expired"};
+
+static void add_expiry(struct bytes *cells, const char *label, const json_t *user, struct expiry_fields fields)
+{
+    if (field_has_text(user, fields.time))
+        bytes_printf(cells, "%s %s %s", label, field_is_true(user, fields.has_passed) ? "expired" : "until",
+                     when_in_local_time(field_text(user, fields.time)).text);
+}
+
 static void add_proof(struct bytes *cells, const json_t *user)
 {
     const long tokens = field_number(user, "tokens");
 
-    if (tokens == 1)
+    if (tokens == 1) {
         add_item(cells, "", "token");
-    if (tokens > 1)
+        add_expiry(cells, "", user, current_token);
+    }
+    if (tokens > 1) {
         bytes_printf(cells, "%ld tokens", tokens);
+        add_expiry(cells, ", old", user, current_token);
+        add_expiry(cells, ", new", user, new_token);
+    }
     if (field_is_true(user, "password"))
         add_item(cells, ", ", "password");
 }
