@@ -28,6 +28,7 @@ const TABS = [
 ];
 
 const main = byId('main');
+const signingOut = new AbortController();
 
 function homeBanner() {
   const other = members().find(isReached);
@@ -40,7 +41,8 @@ function drawHeader() {
   const {tone, title, detail} = verdict(), [gravest] = problems();
   const isTold = ['cluster', 'raft'].includes(main.dataset.tab ?? '');
   fill(byId('state'), el('a', {class: `state ${tone}`, href: link('cluster')}, el('span', '', title)));
-  fill(byId('user'), user.name && el('bdi', '', user.name), token && button('Sign out', signOut, 'quiet'));
+  fill(byId('user'), user.name && el('bdi', '', user.name),
+    token && button('Sign out', () => signingOut.abort(), 'quiet'));
   fill(byId('banner'), homeBanner() || tone === 'bad' && !isTold &&
     notice('bad', el('b', '', `${title}. `), gravest?.tone === 'bad' && `${gravest.title}. `, detail));
 }
@@ -80,9 +82,9 @@ function focusSearch(event) {
   document.getElementById('search')?.focus();
 }
 
-/** Ends when the cluster has ceased to accept the user. */
+/** Ends when the user signs out, or the cluster has ceased to accept the user. */
 async function runSession() {
-  const session = new AbortController(), {signal} = session;
+  const session = new AbortController(), signal = AbortSignal.any([session.signal, signingOut.signal]);
   const ended = new Promise(resolve => signal.addEventListener('abort', resolve));
   await followMembers(signal);
   followAddress(signal);
@@ -93,12 +95,13 @@ async function runSession() {
 
 async function run() {
   addEventListener('keydown', focusSearch);
-  for (;;) {
+  while (!signingOut.signal.aborted) {
     await signIn(main, cluster.rejection);
     await runSession();
     delete main.dataset.tab;
     for (const id of ['tabs', 'state', 'user', 'banner']) fill(byId(id));
   }
+  await signOut(main);
 }
 
 run();

@@ -32,6 +32,9 @@ export function setToken(text) {
   else storage()?.removeItem(TOKEN_ITEM);
 }
 
+/** Requests still have the token, but it does not outlast this page. */
+export const forgetStoredToken = () => storage()?.removeItem(TOKEN_ITEM);
+
 /** Whether the token is a login token that expires (auth/timed_token.h). */
 export const hasTimedToken = () => token.startsWith('t.');
 

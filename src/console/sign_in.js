@@ -1,7 +1,9 @@
-// Signing in with a password or a token. A password is exchanged for a login token, and not kept.
+// Signing in with a password or a token, and signing out. A password is exchanged for a login token,
+// and not kept.
 import {HOME, UNAUTHORIZED, asFailure, askJson, pause} from './api.js';
-import {el, fill, notice} from './dom.js';
-import {hasTimedToken, setToken, setUser, token} from './session.js';
+import {button, el, fill, notice} from './dom.js';
+import {forgetStoredToken, hasTimedToken, setToken, setUser, token} from './session.js';
+import {postToLeader} from './writes.js';
 
 /** @typedef {import('./api.js').Failure} Failure */
 
@@ -59,6 +61,7 @@ function tokenForm(accept) {
 
 /** @type {(failure: Failure) => string} */
 function explain(failure) {
+  if (failure.causeCode === 'token_expired') return 'This token has expired. Ask an administrator for a new one.';
   if (!CAUSES_OF_TOKENS.includes(failure.causeCode)) return failure.message;
   return token && 'The cluster does not accept this token. It may have expired or been revoked.';
 }
@@ -73,7 +76,7 @@ const askForToken = (main, failure) => new Promise(resolve => {
   setToken('');
   main.replaceChildren(el('div', 'card sign-in', el('h1', '', 'Sign in'), alert,
     passwordForm(resolve, tell), tokenForm(resolve),
-    el('p', 'soft', 'Credentials are sent only to cluster members. Closing this tab signs you out.')));
+    el('p', 'soft', 'Credentials are sent only to cluster members. Closing this tab forgets them.')));
   main.querySelector('input')?.focus();
 });
 
@@ -109,8 +112,30 @@ export async function signIn(main, rejection) {
   }
 }
 
-// Loading the page again leaves nothing of what the user could see.
-export function signOut() {
+/** @returns {Promise<Failure | null>} Why the login may still be valid. */
+async function endLogin() {
+  const failure = await postToLeader('user/sign-out').then(() => null, asFailure);
+  if (failure?.status === UNAUTHORIZED) return null; // it has ended already
+  return hasTimedToken() ? failure : null; // a user's own token is not a login
+}
+
+/**
+ * Ends the login on all members, and forgets the token even if that fails. Loading the page again
+ * leaves nothing of what the user could see.
+ * @param {HTMLElement} main
+ */
+export async function signOut(main) {
+  const reload = () => location.reload();
+
+  forgetStoredToken();
+  document.title = 'raftd';
+  main.replaceChildren(el('p', 'soft', 'Signing out…'));
+  const failure = await endLogin();
   setToken('');
-  location.reload();
+  if (!failure) return reload();
+  main.replaceChildren(el('div', 'card sign-in', el('h1', '', 'The login may still be valid'),
+    el('div', {role: 'alert'}, notice('bad', failure.message)),
+    el('p', '', 'This browser has forgotten the login token, but the cluster did not confirm the end of the login. ' +
+      'A copy of the token may work until it expires or your password is changed.'),
+    button('Sign in again', reload, 'primary')));
 }

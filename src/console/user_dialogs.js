@@ -1,17 +1,21 @@
 // The dialogues that change users, and the one that enables or disables authentication. The members judge names,
 // permissions and rate limits, so these send what was typed.
-import {asFailure} from './api.js';
+import {Failure, asFailure} from './api.js';
 import {decode, encode, shown, typed} from './bytes.js';
 import {openDialog} from './dialog.js';
 import {el, fill} from './dom.js';
 import {setToken, token} from './session.js';
+import {moment} from './words.js';
 import {postToLeader} from './writes.js';
 
 /**
  * A row of /users. Names and prefixes are percent-encoded.
  * @typedef {{name: string, source: string, hidden: boolean, rights: string[], roles: string[], tokens: number,
  *   password: boolean, limits: {requests: number, write_bytes: number, watches: number},
- *   last_use_ms: number | null, old_token_last_use_ms?: number | null}} User
+ *   last_use_ms: number | null, old_token_last_use_ms?: number | null,
+ *   expires?: string, new_token_expires?: string, expired?: boolean, new_token_expired?: boolean}} User
+ * @typedef {{name: string, token: string, tokens: number, checked: boolean, expires?: string,
+ *   new_token_expires?: string}} Issued The response that has a new token.
  * @typedef {(user: User, changed: () => unknown) => void} UserDialog It calls `changed` after a change.
  * @typedef {import('./dialog.js').Dialog} Dialog
  */
@@ -19,6 +23,8 @@ import {postToLeader} from './writes.js';
 const ABOUT_PERMISSIONS = 'Separate permissions with spaces, for example write:app/ read:config/. ' +
   'write includes read. Without a prefix, read and write apply to all keys. admin allows everything. ' +
   'In a prefix, %20 is a space and %25 is a percent sign.';
+const SECONDS_IN = {minutes: 60, hours: 3600, days: 86400};
+const OK = 200;
 
 /** @type {(encoded: string) => string} */
 export const nameOf = encoded => shown(decode(encoded));
@@ -43,12 +49,45 @@ function present(dialog, ...content) {
   dialog.body.querySelector('input')?.focus();
 }
 
-/** @type {(name: string, secret: string, remark: string) => void} */
-function showToken(name, secret, remark) {
+/**
+ * The fields for a token's lifetime. `ttl` returns seconds, or undefined if nothing was entered.
+ * @type {(least: number, placeholder: string, about: string) => {element: HTMLElement, ttl: () => number | undefined}}
+ */
+function lifetimeFields(least, placeholder, about) {
+  const amount = input('ttl', '', {type: 'number', min: least, placeholder});
+  const unit = el('select', {id: 'ttl-unit', 'aria-label': 'Unit of the lifetime'}, ...Object.entries(SECONDS_IN)
+    .map(([name, seconds]) => el('option', {value: seconds, selected: name === 'days'}, name)));
+  return {
+    element: el('div', 'field', el('label', {for: amount.id}, 'Token expires after'), el('div', 'row', amount, unit),
+      el('p', 'soft', about)),
+    ttl: () => amount.value === '' ? undefined : Number(amount.value) * Number(unit.value),
+  };
+}
+
+/** @param {Issued} issued */
+const expiryOf = issued => issued.tokens > 1 ? issued.new_token_expires : issued.expires;
+
+/**
+ * A leader of release 0.9.0 ignores `ttl`. Its token would never expire, so it is not shown.
+ * @type {(path: string, body: {name: string, rights?: string[], ttl?: number}) => Promise<Issued>}
+ */
+async function issueToken(path, body) {
+  const issued = await post(path, body);
+  if (body.ttl && !expiryOf(issued)) {
+    throw new Failure(OK, 'The leader runs an older release and ignored the lifetime, so the token was discarded. ' +
+      `${path === 'add' ? 'Remove the user' : 'Revoke the new token'}, and upgrade all members.`);
+  }
+  return issued;
+}
+
+/** @type {(issued: Issued, remark: string) => void} */
+function showToken(issued, remark) {
+  const {name, token: secret} = issued, expiry = expiryOf(issued);
   const dialog = openDialog(`Token for ${nameOf(name)}`,
     {label: 'I have saved it', kind: 'primary', run: async () => dialog.element.close()});
   const field = input('new-token', secret, {readonly: true});
-  present(dialog, labelled('Token', field, `It is shown only once: the cluster stores only its hash. ${remark}`));
+  present(dialog, labelled('Token', field, `It is shown only once: the cluster stores only its hash. ${remark}`),
+    el('p', '', expiry ? `It expires at ${moment(new Date(expiry))}.` : 'It does not expire.'));
   dialog.cancel.hidden = true; // the token counts already
   field.select();
 }
@@ -57,15 +96,17 @@ function showToken(name, secret, remark) {
 export function addUser(changed) {
   const dialog = openDialog('Add a user', {label: 'Add', kind: 'primary', run});
   const name = input('name', '', {required: true}), rights = input('rights');
+  const lifetime = lifetimeFields(1, 'never', 'The user remains after its token has expired.');
 
   async function run() {
-    const added = await post('add', {name: encode(typed(name.value.trim())), rights: permissionsIn(rights)});
+    const added = await issueToken('add',
+      {name: encode(typed(name.value.trim())), rights: permissionsIn(rights), ttl: lifetime.ttl()});
     dialog.element.close();
     changed();
-    showToken(added.name, added.token, added.checked ? '' : 'It has no effect until you enable authentication.');
+    showToken(added, added.checked ? '' : 'It has no effect until you enable authentication.');
   }
 
-  present(dialog, labelled('Name', name), labelled('Permissions', rights, ABOUT_PERMISSIONS));
+  present(dialog, labelled('Name', name), labelled('Permissions', rights, ABOUT_PERMISSIONS), lifetime.element);
 }
 
 /** @type {UserDialog} It grants before it revokes, so that no request fails in between. */
@@ -105,19 +146,29 @@ export function editLimits({name, limits}, changed) {
     labelled('Bytes written per second', bytes, 'For example, 512K or 1M.'), labelled('Open watches', watches));
 }
 
+/** @param {User} user */
+function aboutOldToken({tokens, expires, expired}) {
+  if (tokens === 0) return 'The user has no token yet.';
+  if (expired) return 'The old token has expired, and is replaced immediately.';
+  return `The old token is valid until ${expires ? `${moment(new Date(expires))}, or until ` : ''}you revoke it.`;
+}
+
 /** @type {UserDialog} */
-export function rotate({name, tokens}, changed) {
+export function rotate(user, changed) {
+  const {name, expires} = user;
   const dialog = openDialog(`Create a new token for ${nameOf(name)}?`, {label: 'Create token', kind: 'primary', run});
+  const lifetime = expires ?
+    lifetimeFields(0, 'as before', 'By default, it has the lifetime of the old token. With 0, it never expires.') :
+    lifetimeFields(0, 'never', 'By default, it never expires.');
 
   async function run() {
-    const made = await post('rotate', {name});
+    const made = await issueToken('rotate', {name, ttl: lifetime.ttl()});
     dialog.element.close();
     changed();
-    showToken(name, made.token, made.tokens > 1 ? 'Revoke the old token once all clients use the new token.' : '');
+    showToken(made, made.tokens > 1 ? 'Revoke the old token once all clients use the new token.' : '');
   }
 
-  present(dialog, el('p', '',
-    tokens > 0 ? 'The old token is valid until you revoke it.' : 'The user has no token yet.'));
+  present(dialog, el('p', '', aboutOldToken(user)), lifetime.element);
 }
 
 /** @type {(which: 'old' | 'new') => UserDialog} That finishes a rotation, or cancels it. */

@@ -6,7 +6,7 @@ import {user as self} from './session.js';
 import {table} from './table.js';
 import {addUser, editLimits, editPermissions, endToken, nameOf, removeUser, rotate,
   setAuthentication} from './user_dialogs.js';
-import {age, count, list, number, size} from './words.js';
+import {age, count, list, moment, number, size} from './words.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
@@ -32,6 +32,14 @@ const permissionsOf = (all, {rights, roles}) => rights.length + roles.length ===
 /** @param {User} user */
 const proofOf = ({tokens, password}) =>
   [tokens === 1 && 'token', tokens > 1 && `${tokens} tokens`, password && 'password'].filter(Boolean).join(', ');
+
+/** @type {(label: string, time?: string, isExpired?: boolean) => Child} */
+const expiryLine = (label, time, isExpired) => time &&
+  el('div', 'soft', label, isExpired ? badge('bad', 'expired') : 'until', ` ${moment(new Date(time))}`);
+
+/** @type {(user: User) => Child[]} */
+const expiriesOf = user => [expiryLine(user.tokens > 1 ? 'old token ' : '', user.expires, user.expired),
+  expiryLine('new token ', user.new_token_expires, user.new_token_expired)];
 
 /** @type {(all: Users, user: User) => Child} */
 function oldTokenOf({old_token_unheard: unheard = []}, {old_token_last_use_ms: ms}) {
@@ -64,7 +72,8 @@ function actionsOf(user, changed) {
 const userTable = (all, users, changed) => table([
   ['Name', user => el('b', '', el('bdi', '', nameOf(user.name)))],
   ['Source', user => el('span', 'word', user.source, ' ', user.hidden && badge('warn', 'shadowed'))],
-  ['Credentials', user => el('div', '', el('span', 'word', proofOf(user) || '–'), oldTokenOf(all, user))],
+  ['Credentials', user => el('div', '', el('span', 'word', proofOf(user) || '–'), oldTokenOf(all, user),
+    ...expiriesOf(user))],
   ['Permissions', user => permissionsOf(all, user)],
   ['Rate limits', user => el('div', 'word', limitsOf(user))],
   ['Last use', ({last_use_ms: ms}) => ms === null ? el('span', 'soft', 'not seen') : `${age(ms)} ago`, 'number'],
