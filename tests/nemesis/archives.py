@@ -27,7 +27,8 @@ def read_backup(path):
         cluster, = struct.unpack_from("<Q", header)
         revision, = struct.unpack_from("<Q", header, 44 + struct.unpack_from("<I", header, 40)[0])
         users, keys, leases = [], {}, {}
-        remaining = struct.unpack("<Q", header[-16:-8])[0] if version >= 5 else 0
+        after_size = 18 if version >= 8 else 8  # the bytes of the header after the size of the users section
+        remaining = struct.unpack_from("<Q", header, size - after_size - 8)[0] if version >= 5 else 0
         while remaining > 0:
             users.append(dump.read(*take("I")))
             remaining -= len(users[-1]) - 16 + 96

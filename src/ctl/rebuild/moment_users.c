@@ -202,14 +202,17 @@ struct section {
     struct reader *base;
     struct record old; /* the base backup's next record, if `has_old` */
     bool has_old;
-    struct dump_encoder *encoder;
+    struct dump_encoder *encoder; /* NULL if the records are only examined */
     struct auth_totals totals;
+    unsigned format; /* the oldest that can hold the records so far */
 };
 
-static void encode_record(struct section *s, const struct record *r)
+static void add_record(struct section *s, const struct record *r)
 {
-    dump_encode_auth(s->encoder, r);
+    if (s->encoder != NULL)
+        dump_encode_auth(s->encoder, r);
     auth_count_record(&s->totals, r);
+    s->format = MAX(s->format, auth_record_format(r));
 }
 
 static void advance_base(struct section *s)
@@ -217,7 +220,7 @@ static void advance_base(struct section *s)
     s->has_old = dump_read_auth(s->base, &s->old);
 }
 
-static void encode_up_to(const void *node, VISIT visit, void *section)
+static void add_up_to(const void *node, VISIT visit, void *section)
 {
     const struct record *changed = *(const struct record *const *)node;
     struct section *s = section;
@@ -225,21 +228,34 @@ static void encode_up_to(const void *node, VISIT visit, void *section)
     if (visit != postorder && visit != leaf) /* between its two children */
         return;
     for (; s->has_old && compare_keys(&s->old, changed) < 0; advance_base(s))
-        encode_record(s, &s->old);
+        add_record(s, &s->old);
     if (s->has_old && compare_keys(&s->old, changed) == 0)
         advance_base(s);
     if (record_exists(changed))
-        encode_record(s, changed);
+        add_record(s, changed);
+}
+
+static void add_all(struct section *s, const struct moment_users *u)
+{
+    advance_base(s);
+    twalk_r(u->changed, add_up_to, s);
+    for (; s->has_old; advance_base(s))
+        add_record(s, &s->old);
+}
+
+unsigned moment_users_format(const struct moment_users *u, struct reader *base)
+{
+    struct section s = {.base = base};
+
+    add_all(&s, u);
+    return s.format;
 }
 
 bool moment_users_encode(const struct moment_users *u, struct reader *base, struct dump_encoder *encoder)
 {
     struct section s = {.base = base, .encoder = encoder};
 
-    advance_base(&s);
-    twalk_r(u->changed, encode_up_to, &s);
-    for (; s.has_old; advance_base(&s))
-        encode_record(&s, &s.old);
+    add_all(&s, u);
     return auth_totals_equal(s.totals, u->auth.totals);
 }
 

@@ -23,6 +23,9 @@ struct moment_users {
  * uncertain, so verify the plan's files first. */
 struct moment_users moment_users_find(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
                                       const struct dump_header *base);
+/* Returns the oldest format that can hold the moment's records, or 0 if there are none. It consumes
+ * the users section of `base`. */
+unsigned moment_users_format(const struct moment_users *u, struct reader *base);
 /* Encodes the users section, from that of `base` and the changed records. Returns whether it
  * matches u->auth. */
 bool moment_users_encode(const struct moment_users *u, struct reader *base, struct dump_encoder *encoder);

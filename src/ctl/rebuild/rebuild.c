@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "ctl/limits.h"
+#include "ctl/rebuild/base_file.h"
 #include "ctl/rebuild/draft.h"
 #include "ctl/rebuild/merge.h"
 #include "ctl/rebuild/moment_users.h"
@@ -16,6 +17,7 @@
 struct writing {
     struct reader *base;
     const struct moment_users *users;
+    unsigned users_format; /* see moment_users_format; 0 without users */
     struct rebuild_options options;
     struct backup_draft draft;
     struct bytes piece;
@@ -57,6 +59,7 @@ static void write_header(struct writing *w, struct archive_point last)
         metadata_set_auth_of_backup(&header->metadata, w->users->auth);
     else
         leave_out_users(header, w->users);
+    header->metadata.format = MAX(header->metadata.format, w->users_format);
     w->encoder = dump_encode_header(header, &w->piece);
     free(header);
 }
@@ -98,6 +101,22 @@ static enum rebuild_end write_backup(struct writing *w, struct merge *m, const c
     return end;
 }
 
+/* The header precedes the users but depends on them, so they are read twice. */
+static enum rebuild_end prepare_users(struct writing *w, struct catalogue *c, size_t base)
+{
+    struct base_file file;
+
+    if (w->options.scope != BACKUP_WITH_USERS)
+        return REBUILD_SAVED;
+    if (!w->users->is_certain)
+        return REBUILD_LACKS_USERS;
+    base_file_open(&file, c, base);
+    w->users_format = moment_users_format(w->users, file.in);
+    const bool is_readable = file.in->err == 0;
+    base_file_close(&file);
+    return is_readable ? REBUILD_SAVED : REBUILD_CORRUPT;
+}
+
 enum rebuild_end rebuild_backup(struct catalogue *c, const struct period *period, struct rebuild_plan plan,
                                 struct rebuild_options options, const char *target, struct rebuilt *out)
 {
@@ -109,8 +128,9 @@ enum rebuild_end rebuild_backup(struct catalogue *c, const struct period *period
 
     struct moment_users users = moment_users_find(c, period, plan, &m->base.in->header);
     struct writing w = {.base = m->base.in, .users = &users, .options = options, .piece.limit = BYTES_NO_LIMIT};
-    const bool lacks_users = options.scope == BACKUP_WITH_USERS && !users.is_certain;
-    const enum rebuild_end end = lacks_users ? REBUILD_LACKS_USERS : write_backup(&w, m, target);
+    enum rebuild_end end = prepare_users(&w, c, plan.base);
+    if (end == REBUILD_SAVED)
+        end = write_backup(&w, m, target);
     *out = m->result;
     moment_users_clear(&users);
     merge_close(m);
