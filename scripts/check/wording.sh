@@ -14,7 +14,7 @@ check_code() {
     local retired='(\b|_)anew|archiver|changeover|damag|leap|outlook|spoil|stranger|_look_ms|enum right|http_reply'
     local released='(kv|PATH|")[.]damaged|records_damaged_total|the log leaps|"leaped"|leap second'
     # The archiver is the process of raftctl archive. The server has no such task.
-    local of_raftctl='^(src/ctl/|tests/[^:]*(archiv|offsite|kubernetes|bench/README|(s3|debian|standby|chart|helm)[.]sh))'
+    local of_raftctl='^(src/ctl/|tests/[^:]*(archiv|offsite|kubernetes|bench/README|(s3|debian|standby|chart|helm|erase)[.]sh))'
 
     grep -rnIiE "$retired" src tests --exclude-dir=corpus | sed -E "s/$released//g; \\,$of_raftctl,s/archiver//gI" |
         grep -iE "$retired" || return 0

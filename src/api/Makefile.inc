@@ -34,6 +34,7 @@ libapi_a_SOURCES = \
 	src/api/exchange/request_families.c \
 	src/api/exchange/request_families.h \
 	src/api/handlers.h \
+	src/api/history/erase.c \
 	src/api/history/filter_query.c \
 	src/api/history/filter_query.h \
 	src/api/history/history.c \

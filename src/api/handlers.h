@@ -15,7 +15,7 @@ bool watch_is_requested(const struct exchange *x);
 exchange_callback api_bulk_write;
 exchange_callback api_txn_post, api_txn_delete_prefix;
 exchange_callback api_history_get_key, api_history_get_prefix;
-exchange_callback api_undo_post;
+exchange_callback api_undo_post, api_erase_post;
 exchange_callback api_archive_report;
 exchange_callback api_backup_get, api_backup_put, api_backup_list, api_backup_get_scheduled;
 exchange_callback api_backup_request, api_backup_get_request;

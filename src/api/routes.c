@@ -137,6 +137,9 @@ static const struct route raftd_list[] = {
     {"/undo", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_undo_post, FOR_USER, .thread = IN_WORKER, .type = FAMILY_UNDO, .parameters = UNDO,
          .repeated = "prefix"}}},
+    {"/erase", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_erase_post, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_UNDO,
+         .parameters = "revision, dry-run"}}},
     {"/archive/reports", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_archive_report, FOR_USER, .thread = IN_LOOP}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {

@@ -124,6 +124,8 @@ raftctl_SOURCES = \
 	src/ctl/history/archive_search.c \
 	src/ctl/history/archive_search.h \
 	src/ctl/history/compact.c \
+	src/ctl/history/erase.c \
+	src/ctl/history/erase.h \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c \
 	src/ctl/history/history_table.h \

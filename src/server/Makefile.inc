@@ -45,6 +45,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_cluster.c \
 	src/server/service/service_conditions.c \
 	src/server/service/service_dry_run.c \
+	src/server/service/service_erase.c \
 	src/server/service/service_events.h \
 	src/server/service/service_history.h \
 	src/server/service/service_invited.c \
@@ -92,6 +93,8 @@ libserver_a_SOURCES = \
 	src/server/state/elapsed.h \
 	src/server/state/envelopes.c \
 	src/server/state/envelopes.h \
+	src/server/state/erasure.c \
+	src/server/state/erasure.h \
 	src/server/state/format_upgrade.c \
 	src/server/state/format_upgrade.h \
 	src/server/state/history_conditions.c \
@@ -156,6 +159,7 @@ libserver_a_SOURCES = \
 	src/server/tasks/checkpointer.c \
 	src/server/tasks/commit_policy.c \
 	src/server/tasks/commit_policy.h \
+	src/server/tasks/eraser.c \
 	src/server/tasks/expirer.c \
 	src/server/tasks/housekeeping.c \
 	src/server/tasks/housekeeping.h \

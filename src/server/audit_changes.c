@@ -150,7 +150,7 @@ static void record_compaction(struct audit_changes *a, const struct entry *e)
     const raft_index index = entry_pos(e).index;
     const struct command c = command_of(e);
 
-    audit_line_begin(&a->line, "compact", &c.envelope.origin, index);
+    audit_line_begin(&a->line, c.op == COMMAND_ERASE ? "erase" : "compact", &c.envelope.origin, index);
     audit_line_number(&a->line, "to", c.compact_revision);
     add_line(a, index);
 }
@@ -176,6 +176,7 @@ static void record_command(struct audit_changes *a, const struct entry *e, enum 
             record_undo(a, e);
         break;
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
         if (outcome == COMMAND_DONE)
             record_compaction(a, e);
         break;

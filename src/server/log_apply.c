@@ -1,6 +1,7 @@
 #include "server/log_apply.h"
 
 #include "server/limits.h"
+#include "store/kv/kv_copy.h"
 #include "wire/entry.h"
 
 /* Returns ERR_AGAIN if the store has rolled the batch back, and it must be repeated. */
@@ -36,10 +37,26 @@ static enum err apply_batch(const struct log_apply *a, struct kv_position *posit
 enum err log_apply(const struct log_apply *a, struct kv_position *position, struct why *why)
 {
     while (position->applied.index < a->last) {
-        const enum err err = apply_batch(a, position, why);
+        if (a->cancel != NULL && atomic_load(a->cancel))
+            return ERR_STOPPED;
 
+        const enum err err = apply_batch(a, position, why);
         if (err != 0 && err != ERR_AGAIN)
             return err;
     }
     return 0;
+}
+
+enum err log_apply_to_copy(const struct log_apply *a, struct why *why)
+{
+    struct kv_position position;
+    enum err err = kv_store_position(a->kv, &position);
+
+    if (err != 0)
+        return why_set(why, err, "the copy of the store cannot be read: %s", err_text(err));
+    err = log_apply(a, &position, why);
+    if (err != 0)
+        return err;
+    err = kv_copy_settle(a->kv);
+    return err == 0 ? 0 : why_set(why, err, "the copy of the store cannot be written: %s", err_text(err));
 }

@@ -68,6 +68,7 @@ static const struct {
     {.ops = &decider_ops},
     {.ops = &expirer_ops},
     {.ops = &retainer_ops},
+    {.ops = &eraser_ops},
     {.ops = &recorder_ops, .is_wanted = has_recording},
     {.ops = &backup_task_ops, .is_wanted = has_backup_dir},
     {.ops = &meter_ops, .is_wanted = has_quotas},
@@ -83,6 +84,7 @@ static struct task *add_task(struct node *n, const struct task_ops *ops, unsigne
                                    .envelopes = &n->shared.envelopes,
                                    .election_ms = n->options.election_ms,
                                    .options = &n->options,
+                                   .datadir = n->datadir,
                                    .which = which,
                                    .cancel = &n->stopping,
                                    .dump_path = datadir_path(n->datadir, DATADIR_DUMP),
@@ -281,6 +283,8 @@ enum err node_open(const struct options *o, struct datadir *d, const struct node
         backup_schedule_init(&s->backups, clock_now_ms(), o->backup_every_ms, clock_random());
     if (err == 0)
         incoming_recover(s, datadir_path(d, DATADIR_INCOMING));
+    if (err == 0)
+        erasure_init(s, datadir_erased(d));
     if (err == 0 && o->record != NULL)
         err = recorder_open(s, o->record, o->record_size, why);
     if (err == 0)
@@ -658,7 +662,8 @@ static void record_conditions(struct node *n)
 
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation)
 {
-    enum err err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
+    const struct replaced_files replaced = {kv_store_is_replaced(n->kv), log_store_is_replaced(n->log)};
+    enum err err = datadir_check_files(n->datadir, replaced, failure);
     struct shared *s = node_lock(n);
     enum node_news news = NODE_NOTHING;
 

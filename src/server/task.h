@@ -15,6 +15,7 @@
 #include "raft/raft.h"
 
 struct shared;
+struct datadir;
 struct envelopes;
 struct log_store;
 struct kv_store;
@@ -27,6 +28,7 @@ struct task_context {
     const struct envelopes *envelopes; /* builds the entries for commands */
     raft_time election_ms;
     const struct options *options; /* NULL in the simulator */
+    const struct datadir *datadir; /* NULL in the simulator */
     /* For a task that sends to a peer, the index of that peer in the array shared.peers. */
     unsigned which;
     /* A long-running `work` must return soon after this flag becomes true. */
@@ -76,7 +78,7 @@ static inline void task_job_free(const struct task_ops *ops, void *job)
 
 /* A member runs one instance of each of these tasks. */
 extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_ops, decider_ops, expirer_ops,
-    retainer_ops, snapshotter_ops, scrubber_ops;
+    retainer_ops, snapshotter_ops, scrubber_ops, eraser_ops;
 /* This task writes the Raft core's inputs to a file (recorder.h). It runs only with -record. */
 extern const struct task_ops recorder_ops;
 /* This task measures the prefixes that have a quota. It runs only with -max-prefix-size. */

@@ -56,6 +56,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_bookmarks.h \
 	src/store/kv/kv_command.c \
 	src/store/kv/kv_command.h \
+	src/store/kv/kv_copy.c \
+	src/store/kv/kv_copy.h \
 	src/store/kv/kv_cost.c \
 	src/store/kv/kv_cost.h \
 	src/store/kv/kv_count.c \

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdcountof.h>
 #include <stdio.h>
@@ -27,10 +28,12 @@
 #define BALLAST_FILE   "ballast"
 #define APPLIED_FILE   ("log" LOG_APPLIED_SUFFIX)
 #define SCRATCH_FILE   "scratch"
+#define ERASED_SIZE    24
 
 static const char *const file_names[DATADIR_PATHS] = {
     [DATADIR_LOG] = "log",
     [DATADIR_APPLIED] = APPLIED_FILE,
+    [DATADIR_ERASED] = "erased",
     [DATADIR_KV] = "kv",
     [DATADIR_BALLAST] = BALLAST_FILE,
     [DATADIR_DUMP] = "dump",
@@ -196,19 +199,27 @@ static enum err remove_file(const struct datadir *d, enum datadir_path which, st
     return file_explain(why, file_remove(d->paths[which]), "remove", d->paths[which]);
 }
 
+static enum err remove_shadow(const char *path, struct why *why)
+{
+    return file_explain(why, env_remove(path_add(path, ENV_SHADOW).text), "remove an incomplete copy of", path);
+}
+
 /* Removes outgoing snapshots, which are of no use after a restart. An incoming one is kept, because
  * its transfer can be continued (server/incoming.h), unless the directory is being wiped. */
 static enum err remove_dumps(const struct datadir *d, struct why *why)
 {
-    const char *kv = d->paths[DATADIR_KV];
-    enum err err = file_explain(why, env_remove(path_add(kv, ENV_SHADOW).text), "remove an incomplete copy of", kv);
+    enum err err = remove_shadow(d->paths[DATADIR_KV], why);
 
+    if (err == 0)
+        err = remove_shadow(d->paths[DATADIR_LOG], why);
     if (err == 0)
         err = remove_file(d, DATADIR_DUMP, why);
     if (err == 0)
         err = remove_file(d, DATADIR_DUMP_FRESH, why);
     if (err == 0 && d->wipe)
         err = remove_file(d, DATADIR_INCOMING, why);
+    if (err == 0 && d->wipe)
+        err = remove_file(d, DATADIR_ERASED, why);
     if (err == 0)
         err = each_name(d->path, remove_scratch, why);
     return err;
@@ -441,17 +452,17 @@ static bool is_replaced(const struct datadir *d)
 }
 
 /* The name of a file that is no longer the member's; "" is the directory itself; NULL: none. */
-static const char *find_gone(struct datadir *d, bool store_is_replaced)
+static const char *find_gone(struct datadir *d, struct replaced_files replaced)
 {
     if (is_replaced(d))
         return "";
     if (is_missing(d->directory, IDENTITY_FILE))
         return IDENTITY_FILE;
-    if (store_is_replaced || is_missing(d->directory, "kv/data.mdb"))
+    if (replaced.store || is_missing(d->directory, "kv/data.mdb"))
         return "kv/data.mdb";
     if (is_gone(d->directory, "log/journal", &d->log_journal))
         return "log/journal";
-    if (is_gone(d->directory, "log/data.mdb", &d->log_data))
+    if (replaced.log || is_missing(d->directory, "log/data.mdb"))
         return "log/data.mdb";
     return NULL;
 }
@@ -462,9 +473,9 @@ void datadir_require_marker(struct datadir *d, const char *path)
     (void)is_gone(AT_FDCWD, d->marker, &d->marker_status);
 }
 
-enum err datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
+enum err datadir_check_files(struct datadir *d, struct replaced_files replaced, struct why *why)
 {
-    const char *gone = find_gone(d, store_is_replaced);
+    const char *gone = find_gone(d, replaced);
     struct stat lock = {};
 
     if (gone != NULL)
@@ -491,15 +502,39 @@ enum err datadir_record_seen_cluster(struct datadir *d, struct why *why)
     CHECK(identity_state(&next) == IDENTITY_BLANK);
     next.has_seen_cluster = true;
     /* An operator may have put the data back. */
-    const enum err err = datadir_check_files(d, false, why);
+    const enum err err = datadir_check_files(d, (struct replaced_files){}, why);
     return err != 0 ? err : datadir_save(d, &next, why);
+}
+
+/* ---- erasure ---- */
+
+raft_index datadir_erased(const struct datadir *d)
+{
+    char text[ERASED_SIZE] = "";
+    uint64_t revision = 0;
+    const int size = file_load(d->paths[DATADIR_ERASED], text, sizeof text - 1);
+
+    if (size <= 0 || text[size - 1] != '\n')
+        return 0;
+    text[size - 1] = '\0';
+    return text_u64(text, UINT64_MAX, &revision) == 0 ? revision : 0;
+}
+
+/* The sync also makes the removal of snapshot files durable. */
+enum err datadir_record_erased(const struct datadir *d, raft_index revision)
+{
+    char text[ERASED_SIZE];
+    const int size = snprintf(text, sizeof text, "%" PRIu64 "\n", revision);
+    const enum err err = file_save(d->paths[DATADIR_ERASED], text, (size_t)size);
+
+    return err == 0 ? dir_sync(d->path) : err;
 }
 
 /* ---- closing ---- */
 
 static bool was_emptied_while_serving(const struct datadir *d)
 {
-    const bool has_served = d->log_data.st_ino != 0;
+    const bool has_served = d->log_journal.st_ino != 0;
 
     if (!has_served || d->directory < 0)
         return false;

@@ -11,6 +11,8 @@
  *       kv.damaged/     an unreadable store, kept until it is replaced or repaired
  *       dump, dump.new  a snapshot to be sent, and one being written (dump_file.h)
  *       kv.next/        the store being loaded from a snapshot (env.h)
+ *       log.next/       the log being copied for an erasure
+ *       erased          text: the revision up to which old values are erased from these files
  *       scratch.XXXXXX  a temporary file for a backup or a restore, until it is unlinked
  *       incoming        a snapshot being received; the transfer resumes after a restart
  *       etcd-checksum   checksum of the imported etcd files (cmd/as_etcd/etcd_takeover.c)
@@ -20,7 +22,7 @@
  *       scratch.etcd-marker  ties this data to etcd's directory (see DATADIR_MARKER_ID)
  *       recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
- * Startup removes dump, dump.new, kv.next and scratch.XXXXXX. The process that owns the directory
+ * Startup removes dump, dump.new, *.next and scratch.XXXXXX. The process that owns the directory
  * holds one flock on the file "lock", and another on DATADIR itself. The second lock survives if
  * the file "lock" is deleted, since a directory cannot be removed while it has files. Directories
  * are synced after each file that is created or renamed in them, and so is the parent of a new
@@ -128,6 +130,7 @@ enum datadir_path {
     DATADIR_DUMP_FRESH,
     DATADIR_INCOMING,
     DATADIR_APPLIED,
+    DATADIR_ERASED,
     DATADIR_SCRATCH, /* the prefix of the names of temporary files */
     DATADIR_IDENTITY,
     DATADIR_IDENTITY_FRESH,
@@ -144,11 +147,17 @@ enum err datadir_check_log(const struct datadir *d, struct why *why);
  * in etcd's directory (see DATADIR_MARKER_ID). An empty `path` adds no check. */
 void datadir_require_marker(struct datadir *d, const char *path);
 /* Checks that the files of a running member are still in place. Call it several times a second, on
- * the thread that opened the directory, with the result of kv_store_is_replaced as
- * `store_is_replaced`. Returns ERR_IO if the directory, identity, log or store was removed, moved
+ * the thread that opened the directory, with the results of kv_store_is_replaced and
+ * log_store_is_replaced. Returns ERR_IO if the directory, identity, log or store was removed, moved
  * or replaced. It recreates a missing lock file, or returns ERR_LOCKED if another process has done
  * so first. */
-enum err datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why);
+struct replaced_files {
+    bool store, log;
+};
+enum err datadir_check_files(struct datadir *d, struct replaced_files replaced, struct why *why);
+/* These read and write the file "erased", on any thread. A missing or torn file reads as 0. */
+raft_index datadir_erased(const struct datadir *d);
+enum err datadir_record_erased(const struct datadir *d, raft_index revision);
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 enum err datadir_save(struct datadir *d, const struct identity *identity, struct why *why);

@@ -15,9 +15,9 @@ struct datadir {
     char path[PATH_MAX], paths[DATADIR_PATHS][PATH_MAX];
     char owner[OWNER_SIZE]; /* the line in the lock file, which names this process */
     int directory, lock;    /* file descriptors, both locked; -1: not open */
-    /* The status of the log's two files when datadir_check_files first saw them, for detecting that
-     * one was replaced. st_ino is 0 until then. */
-    struct stat log_data, log_journal;
+    /* The status of the log's journal when datadir_check_files first saw it, for detecting that it
+     * was replaced. st_ino is 0 until then. */
+    struct stat log_journal;
     /* The path of the marker file, or "" if there is none. The marker is a file in etcd's directory
      * that has the same ID as raftd's data (cmd/as_etcd/member_dir.h). It must stay in place while
      * the member runs. */

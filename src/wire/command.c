@@ -104,6 +104,8 @@ static unsigned special_format(struct view payload)
     switch (c.op) {
     case COMMAND_FORMAT:
         return c.format > FORMAT_ATTRIBUTES ? (unsigned)c.format : 0;
+    case COMMAND_ERASE:
+        return FORMAT_COMPRESSED;
     case COMMAND_BUMP:
         return FORMAT_USERS;
     case COMMAND_AUTH:
@@ -194,7 +196,7 @@ static uint64_t *reference_of(struct command *c)
         return &c->restore_begin;
     if (c->op == COMMAND_FORMAT)
         return &c->format;
-    if (c->op == COMMAND_AUTO_COMPACT || c->op == COMMAND_COMPACT)
+    if (c->op == COMMAND_AUTO_COMPACT || c->op == COMMAND_COMPACT || c->op == COMMAND_ERASE)
         return &c->compact_revision;
     if (c->op == COMMAND_BUMP)
         return &c->bump;

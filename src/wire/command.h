@@ -70,9 +70,14 @@ enum command_op {
     COMMAND_BUMP = 18,
     /* Applies the change to users in `value` (auth_change.h). It changes no key, and so creates no
      * revision. Needs FORMAT_USERS. */
-    COMMAND_AUTH = 19
+    COMMAND_AUTH = 19,
+
+    /* Compacts the history like COMPACT, but also discards the changes of `compact_revision`
+     * itself, and makes every member erase the discarded values from its files (metadata.erased).
+     * The outcome is ABSENT for a revision above the store's. Needs FORMAT_COMPRESSED. */
+    COMMAND_ERASE = 20
 };
-#define COMMAND_OP_LAST COMMAND_AUTH
+#define COMMAND_OP_LAST COMMAND_ERASE
 
 /* The fields that the leader adds to each command. The COMMAND_FORMAT of a new cluster has no
  * envelope. A command that an earlier release proposed may also lack one, even if it follows the
@@ -135,7 +140,7 @@ struct command {
     /* For RESTORE_PART, the number of records in all earlier RESTORE_PART commands of this restore.
      * For RESTORE_END, the total number of records. */
     uint64_t records;
-    raft_index compact_revision; /* AUTO_COMPACT, COMPACT */
+    raft_index compact_revision; /* AUTO_COMPACT, COMPACT, ERASE */
     raft_index bump;             /* BUMP */
     struct undo undo;            /* UNDO */
     bool has_envelope;

@@ -67,6 +67,7 @@ uint64_t content_metadata_hash(const struct metadata *m)
         seed = hash_auth(&m->auth, seed);
     if (m->format >= FORMAT_PACKED)
         seed += m->auth.inactive_revision;
+    seed += m->erased;
     return metadata_has_history(m) ? hash_numbers(numbers, countof(numbers), seed) : 0;
 }
 

@@ -156,6 +156,7 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
     case COMMAND_FORMAT:
     case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:
     case COMMAND_ELAPSED:

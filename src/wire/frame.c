@@ -131,6 +131,10 @@ static void walk_about(struct codec *c, struct about *a)
     for (size_t i = 0; i < RAFT_MEMBERS_MAX; i++)
         codec_u64(c, &a->unreachable[i]);
     codec_u64(c, &a->quotas);
+    if (c->decoding && c->in.size == 0) /* from release 0.9.0 */
+        return;
+    codec_u64(c, &a->erased);
+    codec_bool(c, &a->is_erasure_blocked);
     c->in.size = 0; /* fields of later versions */
 }
 CODEC_DEFINE(about, walk_about)

@@ -140,6 +140,10 @@ struct about {
     /* The voters to which the sender cannot connect. Any item may be 0, for none. */
     raft_id unreachable[RAFT_MEMBERS_MAX];
     uint64_t quotas; /* quota_list_checksum of -max-prefix-size */
+    /* The revision up to which the sender has erased old values, and whether it cannot continue
+     * (server/state/erasure.h). Release 0.9.0 sends neither. */
+    raft_index erased;
+    bool is_erasure_blocked;
 };
 void about_encode(const struct about *in, struct bytes *out);
 enum err about_decode(struct view in, struct about *out);

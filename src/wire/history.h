@@ -115,6 +115,14 @@ struct undo_plan {
     uint64_t bytes, min_bytes, written_bytes;
 };
 
+/* The changes of the history up to some revision. */
+struct history_extent {
+    uint64_t changes;
+    bool is_counted;   /* false if `changes` is only a lower bound */
+    uint64_t first_ms; /* the time of the first change; 0 if there is none */
+    uint64_t last_ms;  /* the time of the last change, or else that of the compact revision */
+};
+
 /* A user name, client address or key, truncated to a fixed size. */
 struct history_name {
     size_t size;

@@ -160,9 +160,12 @@ void metadata_walk_history(struct codec *c, struct metadata *m)
     codec_u64(c, &m->changed_ms);
     codec_u64(c, &m->kept.bytes);
     codec_u64(c, &m->kept.sum);
+    if (m->format >= FORMAT_COMPRESSED)
+        codec_u64(c, &m->erased);
 
     codec_require(c, m->times_from_ms <= m->elapsed_ms);
     codec_require(c, m->compact_revision > 0 && m->compact_revision <= m->store_revision);
     codec_require(c, m->first == m->compact_revision || m->first == m->compact_revision + 1);
     codec_require(c, m->compacted <= m->compact_revision);
+    codec_require(c, m->erased < m->first);
 }

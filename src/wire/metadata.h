@@ -24,7 +24,7 @@
 #define FORMAT_USERS      6u /* adds revision bumps, the hash key and users */
 #define FORMAT_PACKED     7u /* adds the packed log, the update queue, and old/old_fields.h */
 #define FORMAT_QUEUED     8u /* adds creations and deletions to that queue */
-#define FORMAT_COMPRESSED 9u /* adds compressed values, and the table of large values */
+#define FORMAT_COMPRESSED 9u /* adds compressed values, the table of large values, and erasure */
 
 /* Returns the log index after which a restored cluster continues. `last` is the last index in the
  * data that was restored from the old cluster. The result is far above `last`, because the old
@@ -100,10 +100,13 @@ struct metadata {
     /* The oldest revision whose changes are in the history. It normally equals the compact
      * revision. It is one higher if the changes of the compact revision itself were never recorded.
      * Changes are not recorded for a restore, for an entry that would exceed the history's size
-     * limit, or before the upgrade to FORMAT_HISTORY. */
+     * limit, or before the upgrade to FORMAT_HISTORY. It is also one higher after an erasure. */
     raft_index first;
     /* The revision that the last successful COMMAND_COMPACT specified, or 0 if there was none. */
     raft_index compacted;
+    /* The highest revision that a COMMAND_ERASE has specified, or 0. No member may keep a value
+     * that was replaced up to that revision (server/state/erasure.h). */
+    raft_index erased;
     /* The time at which the store reached the state of the compact revision, or 0 if that is its
      * initial state. This time and the next two are Unix times from the leaders' wall clocks. */
     uint64_t compact_time_ms;
@@ -160,9 +163,9 @@ void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index ind
  * an entry's envelope. Either value is 0 if the envelope does not have it. */
 void metadata_record_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
 
-/* metadata_walk_history encodes or decodes the fields that FORMAT_HISTORY added, except `dropped`.
- * They occupy METADATA_HISTORY_SIZE bytes. */
-#define METADATA_HISTORY_SIZE 80u
+/* metadata_walk_history encodes or decodes the fields that FORMAT_HISTORY added, except `dropped`,
+ * and `erased` if m->format has it. They occupy at most METADATA_HISTORY_SIZE bytes. */
+#define METADATA_HISTORY_SIZE 88u
 void metadata_walk_history(struct codec *c, struct metadata *m);
 
 #endif

@@ -122,3 +122,11 @@ void service_undo(struct node *n, const struct service_undo_plan *plan, const st
                                          .deleted = plan->effect.keys[UNDO_DELETE],
                                          .skipped = plan->effect.keys[UNDO_SKIP]};
 }
+
+/* ---- erasure ---- */
+
+void service_erase_plan(struct node *, uint64_t, struct history_extent *lost, struct service_result *r)
+{
+    *lost = (struct history_extent){.is_counted = true};
+    *r = (struct service_result){.code = SERVICE_OK};
+}

@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "net/link.h"
 #include "store/disk/dump_file.h"
+#include "store/kv/kv_copy.h"
 #include "store/kv/kv_cost.h"
 
 struct fake_faults fake_faults;
@@ -531,4 +532,21 @@ void fake_disk_end(struct log_store *log)
     free(log->runs);
     free(log->configs);
     memset(log, 0, sizeof *log);
+}
+
+/* ---- erasure, which no task begins here ---- */
+
+enum err log_store_erase(struct log_store *, raft_index)
+{
+    DIE("there is no eraser");
+}
+
+enum err kv_copy_settle(struct kv_store *)
+{
+    DIE("there is no eraser");
+}
+
+enum err kv_copy_swap(struct kv_store *, struct kv_store *)
+{
+    DIE("there is no eraser");
 }

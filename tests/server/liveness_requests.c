@@ -408,6 +408,11 @@ static enum service_code compact(void)
     return send_write((struct service_write){.op = SERVICE_COMPACT, .compact_revision = prepared_revision});
 }
 
+static enum service_code erase(void)
+{
+    return send_write((struct service_write){.op = SERVICE_ERASE, .compact_revision = prepared_revision});
+}
+
 static void with_deleted_keys(void)
 {
     with_keys();
@@ -574,6 +579,8 @@ struct request_kind request_kind_of(enum command_op op, unsigned n)
         return NTH(n, {"retention", with_deleted_keys, await_compact_revision});
     case COMMAND_COMPACT:
         return NTH(n, {"compaction", with_deleted_keys, compact});
+    case COMMAND_ERASE:
+        return NTH(n, {"erasure", with_deleted_keys, erase});
     case COMMAND_UNDO:
         return NTH(n, {"undo of deletes", with_deleted_keys, undo}, {"undo of puts", with_keys_between, undo});
     case COMMAND_RENEW:

@@ -86,7 +86,7 @@ SIM_TASKS = \
 	src/server/incoming.c \
 	src/server/start.c \
 	src/server/state/peers.c src/server/state/priority.c src/server/state/voter_links.c \
-	src/server/state/shared.c src/server/state/quotas.c \
+	src/server/state/shared.c src/server/state/quotas.c src/server/state/erasure.c \
 	src/server/state/space.c src/server/state/retention.c src/server/state/clocks.c src/server/tasks/retainer.c \
 	src/server/tasks/snapshotter.c \
 	src/server/state/tail.c \

@@ -269,6 +269,14 @@ static bool may_undo(const struct world *w)
     return !w->config.whole_history && w->quiet == 0;
 }
 
+/* The simulator has no eraser, so an erasure only compacts the history. */
+static enum command_op compaction_of(const struct machine *m)
+{
+    const bool can_erase = m->shared.format_upgrade.format >= FORMAT_COMPRESSED;
+
+    return can_erase && m->shared.store.applied % 4 == 0 ? COMMAND_ERASE : COMMAND_COMPACT;
+}
+
 void history_use(struct machine *m)
 {
     struct world *w = m->world;
@@ -284,7 +292,7 @@ void history_use(struct machine *m)
     if (!raft_is_leader(m->shared.raft))
         return;
     if (sim_random_event(w, 100))
-        propose(m, &(struct command){.op = COMMAND_COMPACT,
+        propose(m, &(struct command){.op = compaction_of(m),
                                      .compact_revision = any_revision(w, &m->shared.store.metadata)});
     else if (sim_random_event(w, 500) && may_undo(w))
         undo(m);

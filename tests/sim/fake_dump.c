@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "sim.h"
 #include "store/disk/dump_file.h"
+#include "store/kv/kv_copy.h"
 #include "wire/dump.h"
 
 struct dump_file {
@@ -327,6 +328,16 @@ enum err kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_
     trace(m->world, TRACE_INSTALL, m, state.applied.index, state.hash, 0, 0);
     check_installed(s);
     return 0;
+}
+
+enum err kv_copy_settle(struct kv_store *)
+{
+    DIE("the simulator has no eraser");
+}
+
+enum err kv_copy_swap(struct kv_store *, struct kv_store *)
+{
+    DIE("the simulator has no eraser");
 }
 
 enum err kv_store_sync(struct kv_store *s, raft_index *synced)

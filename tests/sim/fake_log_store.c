@@ -135,6 +135,11 @@ enum err log_store_write(struct log_store *s, const struct log_write *w)
     return 0;
 }
 
+enum err log_store_erase(struct log_store *, raft_index)
+{
+    DIE("the simulator has no eraser");
+}
+
 bool log_store_wants_checkpoint(struct log_store *)
 {
     return false;

@@ -244,6 +244,22 @@ static void apply_compact(struct turn *t, raft_index compact_revision)
     }
 }
 
+static void apply_erase(struct turn *t, raft_index revision)
+{
+    struct metadata *m = &t->model->metadata;
+
+    if (revision > m->store_revision) {
+        refuse(t, COMMAND_FUTURE_REVISION);
+        return;
+    }
+    if (revision >= m->first)
+        move_compact_revision(t, revision, revision + 1);
+    if (revision > m->erased)
+        m->erased = revision;
+    if (m->first > m->store_revision)
+        m->store_revision = t->index;
+}
+
 static raft_index last_change_of(const struct turn *t, unsigned key)
 {
     const struct version *v = model_version(&t->world->checker.keys[key], t->index);
@@ -410,6 +426,9 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_COMPACT:
         apply_compact(t, c->compact_revision);
+        break;
+    case COMMAND_ERASE:
+        apply_erase(t, c->compact_revision);
         break;
     case COMMAND_UNDO:
         apply_undo(t, &c->undo);

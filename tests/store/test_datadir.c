@@ -427,14 +427,14 @@ START_TEST(a_replaced_lock_file_is_locked_again)
     make_stores(d);
     unlink(temp_path("d/lock"));
     write_text("d/lock", "");
-    ck_assert_msg(datadir_check_files(d, false, &why) == 0, "%s", why.text);
+    ck_assert_msg(datadir_check_files(d, (struct replaced_files){}, &why) == 0, "%s", why.text);
     ck_assert_int_lt(lock_as_before("d/lock"), 0);
     expect_refused("d", ERR_LOCKED, OWNER);
 
     unlink(temp_path("d/lock"));
     lock = lock_as_before("d/lock"); /* as if another process had been faster */
     ck_assert_int_ge(lock, 0);
-    ck_assert_int_eq(datadir_check_files(d, false, &why), ERR_LOCKED);
+    ck_assert_int_eq(datadir_check_files(d, (struct replaced_files){}, &why), ERR_LOCKED);
     close(lock);
     datadir_close(d);
 }
@@ -444,7 +444,7 @@ static void expect_loss(struct datadir *d, const char *word)
 {
     struct why why = {};
 
-    ck_assert_int_eq(datadir_check_files(d, false, &why), ERR_IO);
+    ck_assert_int_eq(datadir_check_files(d, (struct replaced_files){}, &why), ERR_IO);
     ck_assert_msg(strstr(why.text, word) != NULL, "\"%s\" does not say \"%s\"", why.text, word);
 }
 
@@ -452,7 +452,7 @@ static void expect_no_loss(struct datadir *d)
 {
     struct why why = {};
 
-    ck_assert_msg(datadir_check_files(d, false, &why) == 0, "%s", why.text);
+    ck_assert_msg(datadir_check_files(d, (struct replaced_files){}, &why) == 0, "%s", why.text);
 }
 
 /* A member that writes to a deleted file would lose acknowledged writes at its next start. */

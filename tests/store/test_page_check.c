@@ -398,8 +398,8 @@ static void swap_in_page_size(uint32_t size)
 
     ck_assert_int_eq(env_open(temp_path("moved"), &env->options, &shadow, NULL), 0);
     atomic_ullong steps = 0;
-    ck_assert_int_eq(env_swap(env, shadow, &steps), 0);
-    env_discard_shadow(env, shadow);
+    ck_assert_int_eq(env_swap(env, shadow), 0);
+    env_discard_shadow(env, shadow, &steps);
 }
 
 /* With the previous file's page size, holes would be punched in pages that are in use. */

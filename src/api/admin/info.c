@@ -177,8 +177,8 @@ void api_info_root(struct exchange *x)
         api_page_get(x);
     else
         send_line(x,
-                  "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /cluster "
-                  "/backup /backups /status /livez /readyz /leader /metrics /events /samples /activity /user "
+                  "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /erase "
+                  "/cluster /backup /backups /status /livez /readyz /leader /metrics /events /samples /activity /user "
                   "/users /sizes /archive/reports /ui /openapi.json, see raftd-http(7)\n");
 }
 

@@ -210,6 +210,7 @@ static bool is_uncertain(const struct salvage_report *r, const struct command *c
     case COMMAND_FORMAT:
     case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
     case COMMAND_ELAPSED:
     case COMMAND_BUMP:
         break;

@@ -140,6 +140,7 @@ static void save_command(struct saving *s, const struct command *c)
     case COMMAND_FORMAT:
     case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:
     case COMMAND_ELAPSED:

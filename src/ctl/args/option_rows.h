@@ -108,6 +108,7 @@ OPTION(OPTION_WRITE_BYTES, KIND_SIZE, write_bytes, "write-bytes", "SIZE",
 OPTION(OPTION_WATCHES, KIND_COUNT, watches, "watches", "N", .text = "maximum number of open watches")
 OPTION(OPTION_WITH_PAUSE, KIND_FLAG, with_pause, "with-pause",
        .text = "with one or two voters, accept that the cluster pauses")
+OPTION(OPTION_ERASE, KIND_FLAG, erase, "erase", .text = "also erase the old values from every member's files")
 OPTION(OPTION_YES, KIND_FLAG, yes, "yes", .text = "do not ask for confirmation")
 OPTION(OPTION_DRY_RUN, KIND_FLAG, dry_run, "dry-run", .text = "only show what would be done")
 OPTION(OPTION_CHECK, KIND_FLAG, check, "check", .text = "change nothing, and exit with 1 if keys differ")

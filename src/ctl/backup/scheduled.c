@@ -127,37 +127,66 @@ static json_t *sorted(const json_t *backups)
     return in_order;
 }
 
-static void warn_of_gaps(const struct search *s)
+/* Returns the backups in order. The caller releases s->responded. */
+static json_t *search(struct search *s)
 {
-    if (json_object_size(s->responded) == 0)
-        errx(EXIT_NOT_APPLIED, "no member reported its backups");
-    if (!s->is_scheduled)
-        warnx("no member has scheduled backups enabled: see -backup-dir in raftd(8)");
+    struct ctl *ctl = s->ctl;
+
+    s->backups = json_array();
+    s->responded = json_object();
+    client_request_members_or_exit(&ctl->client, "/cluster");
+    json_auto_t *cluster = fields_parse(&ctl->client.body);
+    s->cluster = field_number(cluster, "cluster");
+    s->get.limit_ms = client_probe_ms(&ctl->client);
+    http_set_path(&s->get, "/backups");
+    if (ctl->args.before.when.text[0] != '\0')
+        http_add_to_path(&s->get, "?before=%s", ctl->args.before.when.text);
+    ask_all(s, json_object_get(cluster, "members"));
     if (s->of_other_clusters > 0)
         warnx("-backup-dir also contains backups of other or earlier clusters: run raftd verify DIR on that machine to "
               "list them");
+
+    json_t *found = sorted(s->backups);
+    http_request_clear(&s->get);
+    json_decref(s->backups);
+    return found;
 }
 
 json_t *scheduled_find(struct ctl *ctl, bool *is_partial)
 {
-    struct search s = {.ctl = ctl, .backups = json_array(), .responded = json_object()};
+    struct search s = {.ctl = ctl};
+    json_t *found = search(&s);
 
-    client_request_members_or_exit(&ctl->client, "/cluster");
-    json_auto_t *cluster = fields_parse(&ctl->client.body);
-    s.cluster = field_number(cluster, "cluster");
-    s.get.limit_ms = client_probe_ms(&ctl->client);
-    http_set_path(&s.get, "/backups");
-    if (ctl->args.before.when.text[0] != '\0')
-        http_add_to_path(&s.get, "?before=%s", ctl->args.before.when.text);
-    ask_all(&s, json_object_get(cluster, "members"));
-    warn_of_gaps(&s);
+    if (json_object_size(s.responded) == 0)
+        errx(EXIT_NOT_APPLIED, "no member reported its backups");
+    if (!s.is_scheduled)
+        warnx("no member has scheduled backups enabled: see -backup-dir in raftd(8)");
     *is_partial = s.is_partial;
-
-    json_t *found = sorted(s.backups);
-    http_request_clear(&s.get);
-    json_decref(s.backups);
     json_decref(s.responded);
     return found;
+}
+
+static bool repeats_last(const json_t *backups, size_t i)
+{
+    const char *name = field_text(json_array_get(backups, i), "name");
+
+    return i > 0 && strcmp(name, field_text(json_array_get(backups, i - 1), "name")) == 0;
+}
+
+json_t *scheduled_find_older(struct ctl *ctl, uint64_t revision)
+{
+    struct search s = {.ctl = ctl};
+    json_auto_t *found = search(&s);
+    json_t *older = json_array();
+
+    for (size_t i = 0; i < json_array_size(found); i++) {
+        json_t *backup = json_array_get(found, i);
+
+        if ((uint64_t)field_number(backup, "revision") < revision && !repeats_last(found, i))
+            json_array_append(older, backup);
+    }
+    json_decref(s.responded);
+    return older;
 }
 
 /* ---- backup -list ---- */
@@ -206,13 +235,6 @@ static void print_row(const json_t *backup, struct columns c)
     if (c.member_width > 0)
         printf("%*s  %s", c.member_width - (int)strlen(member), "", upload_in_words(backup));
     putchar('\n');
-}
-
-static bool repeats_last(const json_t *backups, size_t i)
-{
-    const char *name = field_text(json_array_get(backups, i), "name");
-
-    return i > 0 && strcmp(name, field_text(json_array_get(backups, i - 1), "name")) == 0;
 }
 
 static int list_scheduled(struct ctl *ctl)

@@ -12,6 +12,9 @@
  * once for each of them. If a member does not list all its backups, it warns and sets *is_partial.
  * It exits if no member responds. */
 json_t *scheduled_find(struct ctl *ctl, bool *is_partial);
+/* Returns the backups of revisions below `revision` in the same form, each once. It only warns of
+ * gaps. */
+json_t *scheduled_find_older(struct ctl *ctl, uint64_t revision);
 struct member_address scheduled_server(const json_t *backup);
 
 #endif

@@ -45,6 +45,19 @@ static void merge(json_t *merged, json_t *archiver)
     json_array_append(merged, archiver);
 }
 
+json_t *status_merge_archives(const json_t *members)
+{
+    json_t *merged = json_array();
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *archivers = json_object_get(archive_of(json_array_get(members, i)), "reports");
+
+        for (size_t k = 0; k < json_array_size(archivers); k++)
+            merge(merged, json_array_get(archivers, k));
+    }
+    return merged;
+}
+
 /* ---- printing ---- */
 
 static void print_moment(const char *words, const json_t *moment)
@@ -126,18 +139,12 @@ static void print_archiver(const json_t *archiver)
 
 void status_print_archives(const json_t *members)
 {
-    json_auto_t *merged = json_array();
+    json_auto_t *merged = status_merge_archives(members);
     bool is_expected = false;
 
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *archive = archive_of(json_array_get(members, i));
-        const json_t *archivers = json_object_get(archive, "reports");
-
-        if (field_is_true(archive, "expected"))
+    for (size_t i = 0; i < json_array_size(members); i++)
+        if (field_is_true(archive_of(json_array_get(members, i)), "expected"))
             is_expected = true;
-        for (size_t k = 0; k < json_array_size(archivers); k++)
-            merge(merged, json_array_get(archivers, k));
-    }
     for (size_t i = 0; i < json_array_size(merged); i++)
         print_archiver(json_array_get(merged, i));
     if (is_expected && json_array_size(merged) == 0)

@@ -10,6 +10,7 @@
 #include "ctl/args/consent.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
+#include "ctl/history/erase.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
@@ -85,6 +86,9 @@ int run_compact(struct ctl *ctl)
 
     if (text_u64(args->operands[0], INT64_MAX, &revision) != 0 || revision == 0)
         errx(EXIT_USAGE, "compact takes a revision, as raftctl history shows it; not \"%s\"", args->operands[0]);
+    if (args->erase)
+        return erase_up_to(ctl, revision);
+
     uint64_t compact_revision = ask_for_compact_revision(&ctl->client);
     if (compact_revision < revision) {
         check_permission(&ctl->client);

@@ -43,11 +43,14 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
                                        .public_message =
                                            "a log file cannot be written; an administrator can see the cause"},
 
+    [CONDITION_ERASURE_BLOCKED] = {.code = "erasure_blocked",
+                                   .public_message = "old values cannot be erased; an administrator can see the cause"},
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_PREFIX_NEARLY_FULL] =
         {.code = "prefix_nearly_full",
          .public_message = "a prefix is near its quota, or has reached it; an administrator can see which"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},
+    [CONDITION_ERASURE_PENDING] = {.code = "erasure_pending"},
     [CONDITION_DATA_WAS_MISSING] = {.code = "data_was_missing"},
     [CONDITION_DATA_SET_ASIDE] = {.code = "data_set_aside"},
     [CONDITION_ETCD_FILES_REMAIN] = {.code = "etcd_files_remain"},

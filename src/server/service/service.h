@@ -47,8 +47,9 @@ enum service_op {
     /* Compacts the history, and uses only `compact_revision`. The result is NOT_FOUND if that
      * revision is above the store's revision, or is not above that of an earlier compaction. */
     SERVICE_COMPACT,
-    SERVICE_TXN, /* uses only `steps` */
-    SERVICE_AUTH /* uses only `auth`; see service_auth.h */
+    SERVICE_ERASE, /* uses only `compact_revision`; see service_history.h */
+    SERVICE_TXN,   /* uses only `steps` */
+    SERVICE_AUTH   /* uses only `auth`; see service_auth.h */
 };
 struct service_write {
     enum service_op op;
@@ -416,6 +417,10 @@ struct service_member {
      * whether the store is quarantined. */
     enum service_store store;
     uint64_t store_hash_index; /* the index at which the stores were compared */
+    /* The revision up to which the member has erased old values, and whether it cannot continue
+     * (state/erasure.h). Both are valid only if `version` is known. */
+    uint64_t erased;
+    bool is_erasure_blocked;
 };
 struct service_removed_member {
     uint64_t id;

@@ -165,7 +165,8 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         c->deadline_ms += time_for_size_ms(w);
         break;
     case SERVICE_COMPACT:
-        command.op = COMMAND_COMPACT;
+    case SERVICE_ERASE:
+        command.op = w->op == SERVICE_ERASE ? COMMAND_ERASE : COMMAND_COMPACT;
         command.compact_revision = w->compact_revision;
         prepare_write(n, c, &command);
         break;

@@ -121,6 +121,17 @@ static void fill_users(const struct shared *s, struct service_member *out)
     out->users_compared = has_users || !out->users_agree;
 }
 
+static void fill_erasure(const struct shared *s, struct service_member *out)
+{
+    const struct peer *p = peer_find(s, out->id); /* NULL: this member */
+    struct about about = p != NULL ? p->about : s->self.about;
+
+    if (p == NULL)
+        erasure_describe(s, &about);
+    out->erased = about.erased;
+    out->is_erasure_blocked = about.is_erasure_blocked;
+}
+
 void service_cluster(struct node *n, struct service_cluster *out)
 {
     struct shared *s = node_lock(n);
@@ -143,6 +154,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
         fill_full_name(s, &n->options, to);
         fill_progress(s, now, n->options.election_ms, to);
         fill_users(s, to);
+        fill_erasure(s, to);
         to->delays_format = format_upgrade_waits_for(s, now, m->id);
         to->store = integrity_of(s, m->id, &to->store_hash_index);
     }

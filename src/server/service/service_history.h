@@ -1,5 +1,5 @@
-/* service_history.h -- gives the APIs access to the history: past values of keys, changes, and
- * undo.
+/* service_history.h -- gives the APIs access to the history: past values of keys, changes,
+ * undo and erasure.
  *
  * All of these functions block, so the event loop must not call them. Each read ends after
  * SERVICE_READ_MS, and has the errors of a range (service_range.h). */
@@ -123,5 +123,12 @@ enum service_undo_space service_undo_space(struct node *n, const struct service_
  * that the plan is outdated and nothing was changed; a new plan shows the reason. */
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
                   struct service_result *r);
+
+/* ---- erasure (service_erase.c): only on the leader, with the errors of a write ---- */
+
+/* Sets *lost to the part of the history that an erasure up to `revision` would discard. Call it
+ * before writing a SERVICE_ERASE. The result is INVALID for a future revision, and CONFLICT if the
+ * cluster's format has no erasure yet. */
+void service_erase_plan(struct node *n, uint64_t revision, struct history_extent *lost, struct service_result *r);
 
 #endif

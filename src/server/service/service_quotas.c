@@ -37,6 +37,7 @@ quota_set service_quotas_of(const struct node *n, const struct service_write *w)
         return match_steps(list, w->steps);
     case SERVICE_DELETE:
     case SERVICE_COMPACT:
+    case SERVICE_ERASE:
     case SERVICE_AUTH:
     case SERVICE_RENEW:
         break;

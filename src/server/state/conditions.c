@@ -273,6 +273,7 @@ void conditions_now(const struct shared *s, struct conditions *out)
         add_follower_space(s, out);
     }
     add_old_copy(s, out);
+    erasure_add_condition(s, out);
     if (s->space.measured.keeps_free_pages)
         conditions_raise(out, CONDITION_NO_HOLES,
                          "the file system of DATADIR cannot punch holes, so the space of deleted keys never returns "

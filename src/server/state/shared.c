@@ -115,6 +115,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
     s->store.metadata = p->metadata;
+    s->erasure.of_store = p->metadata.erased;
     shared_published(s);
     format_upgrade_record_format(s, p->metadata.format);
     change_lists_reset(s, p->applied.index);

@@ -27,6 +27,7 @@
 #include "server/state/conditions.h"
 #include "server/state/countdowns.h"
 #include "server/state/envelopes.h"
+#include "server/state/erasure.h"
 #include "server/state/format_upgrade.h"
 #include "server/state/integrity.h"
 #include "server/state/join_policy.h"
@@ -279,6 +280,7 @@ struct shared {
     struct conditions conditions; /* the conditions that were raised; written by any thread */
     struct format_upgrade format_upgrade;
     struct revision_bump bump;
+    struct erasure erasure; /* written by the eraser, the applier and the writer */
     /* Builds the log entries for commands. It may also be used without the mutex. */
     struct envelopes envelopes;
     /* An in-memory copy of the store's users and roles (store/kv/auth_mirror.h). It may also be

@@ -82,6 +82,8 @@ bool snapshot_has_come(const struct shared *s)
 {
     if (s->snapshot.incoming.state != SNAPSHOT_COMPLETE || shared_is_ending(s))
         return false;
+    if (s->erasure.has_copy) /* it occupies the shadow environment, and is about to be closed */
+        return false;
     /* Loading removes the quarantine marker, so the scrubber must have written it before. */
     return !s->integrity.quarantined || s->integrity.is_recorded;
 }

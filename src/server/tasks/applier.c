@@ -21,6 +21,7 @@
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "base/mutants.h"
+#include "server/log_apply.h"
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
@@ -29,6 +30,7 @@
 #include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/auth_mirror.h"
+#include "store/kv/kv_copy.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
@@ -38,6 +40,7 @@ enum applier_step {
     APPLIER_COMMIT,
     APPLIER_DEFER, /* records the position in place of a commit */
     APPLIER_TRIM,  /* a commit without entries */
+    APPLIER_SWAP,  /* the copy of the store that an erasure has made (state/erasure.h) */
     APPLIER_LOAD,  /* a complete snapshot from a leader */
     APPLIER_DROP   /* a snapshot that is not needed any more */
 };
@@ -69,7 +72,8 @@ struct applier_job {
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
     struct kv_position position; /* of the loaded snapshot */
-    enum err mirror_err;         /* of auth_mirror_load or _apply, after the step itself worked */
+    struct kv_store *copy;
+    enum err mirror_err; /* of auth_mirror_load or _apply, after the step itself worked */
     enum err err;
     struct why why; /* of `err`, unless the step is about a snapshot */
     bool of_log;    /* it is about the log, not the store */
@@ -131,10 +135,20 @@ static raft_time trim_due(const struct shared *s)
     return s->store.trim_at;
 }
 
+/* After a rollback the copy may be ahead of the store. */
+static bool swap_is_due(const struct shared *s)
+{
+    if (s->erasure.stage != ERASURE_SWAP || shared_is_ending(s) || integrity_is_quarantined(s))
+        return false;
+    return s->store.applied == s->store.published && s->store.applied >= s->erasure.copied;
+}
+
 static raft_time applier_due(const struct shared *s, unsigned)
 {
     if (s->store.deciding)
         return RAFT_NEVER;
+    if (swap_is_due(s))
+        return 0;
     const raft_time commit = commit_due(s);
     const raft_time deferral = commit_deferral_due(s);
     const raft_time trim = trim_due(s);
@@ -153,6 +167,14 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     CHECK(!s->store.deciding);
     stall_job_begins(s, STALL_APPLIER);
     j->auth = s->auth;
+    if (swap_is_due(s)) {
+        j->step = APPLIER_SWAP;
+        j->copy = s->erasure.copy;
+        j->last = s->store.applied;
+        s->erasure.is_swapping = true;
+        s->store.may_decide = !space_budget(s).commits_early;
+        return;
+    }
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
         j->paced = (struct paced_commit){
@@ -234,6 +256,15 @@ static void applier_load(struct applier_job *j)
         kv_store_remove_snapshot(j->c.kv, j->c.incoming_path);
 }
 
+static void applier_swap(struct applier_job *j)
+{
+    j->err = log_apply_to_copy(&(struct log_apply){.log = j->c.log, .kv = j->copy, .last = j->last}, &j->why);
+    if (j->err != 0)
+        return;
+    j->err = kv_copy_swap(j->c.kv, j->copy);
+    why_printf(&j->why, "the copy cannot replace the store: %s", err_text(j->err));
+}
+
 /* Each entry once, although a rollback has it applied again. */
 static void audit_applied(struct applier_job *j)
 {
@@ -310,6 +341,9 @@ static void applier_work(void *job)
         break;
     case APPLIER_DEFER:
         log_store_record_applied(j->c.log, j->deferred);
+        break;
+    case APPLIER_SWAP:
+        applier_swap(j);
         break;
     case APPLIER_LOAD:
         applier_load(j);
@@ -404,13 +438,16 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
 }
 
 /* Whether one of the entries had no room for its history. Such an entry is the compact revision and
- * its changes are not known, which otherwise holds only for a restore and the format upgrade. */
+ * its changes are not known, which otherwise holds only for a restore, an erasure and the format
+ * upgrade. */
 static bool has_lost_history(const struct applier_job *j)
 {
     const raft_index compact_revision = j->metadata.compact_revision;
     const struct entry *e = NULL;
 
     if (j->metadata.first == compact_revision || compact_revision < j->first || compact_revision >= j->first + j->count)
+        return false;
+    if (j->metadata.erased == compact_revision)
         return false;
     e = j->entries[compact_revision - j->first];
     return entry_type(e) == RAFT_COMMAND && command_op_of(e) != COMMAND_RESTORE_END &&
@@ -538,6 +575,18 @@ static void applier_trimmed(struct shared *s, raft_time now, const struct applie
     space_record_freed(s);
 }
 
+static void applier_swapped(struct shared *s, raft_time now, const struct applier_job *j)
+{
+    s->erasure.is_swapping = false;
+    if (j->err != 0) {
+        erasure_fail(s, now, now - s->erasure.began_at, ERASURE_COPY, &j->why);
+        return;
+    }
+    s->erasure.of_store = s->erasure.revision;
+    erasure_enter(s, ERASURE_CUT);
+    applier_published(s);
+}
+
 /* A file that is of no use is replaced by another transfer. */
 static void applier_loaded(struct shared *s, raft_time now, const struct applier_job *j)
 {
@@ -626,6 +675,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     }
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {
         applier_loaded(s, now, j);
+    } else if (j->step == APPLIER_SWAP) {
+        applier_swapped(s, now, j);
     } else if (j->step == APPLIER_TRIM) {
         applier_trimmed(s, now, j);
     } else if (j->err != 0) {

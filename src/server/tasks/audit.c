@@ -119,7 +119,7 @@ static void audit_compaction(const struct entry *e)
     struct bytes details = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&details, " floor=%" PRIu64, c.compact_revision);
-    log_deed("history compacted", e, &c, &details);
+    log_deed(c.op == COMMAND_ERASE ? "history erased" : "history compacted", e, &c, &details);
 }
 
 static void audit_restore(const struct entry *e)
@@ -241,6 +241,7 @@ void audit_entry(const struct entry *e, const struct command_result *result)
             audit_undo(e, result);
         break;
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
         if (result->outcome == COMMAND_DONE)
             audit_compaction(e);
         break;

@@ -126,7 +126,7 @@ raft_time commit_due(const struct shared *s)
         return 0;
     if (shared_is_ending(s) || snapshot_has_come(s) || revision_bump_is_next(s))
         return 0;
-    if (commit_is_awaited(s))
+    if (commit_is_awaited(s) || s->erasure.stage == ERASURE_SWAP)
         return 0;
     const raft_time prompt = prompt_due(s, s->store.unpublished_since);
     return may_defer(s) ? MAX(prompt, deferral_end(s)) : prompt;

@@ -254,4 +254,15 @@ constexpr uint64_t RECORDER_RETRY_MS = 10000;
  * its current buffer. */
 constexpr uint64_t RECORDER_ABORT_WAIT_MS = 1000;
 
+/* ---- the eraser ---- */
+
+/* If applying the log to the store's copy took at most this long, the applier does the next round.
+ * Writes that the decider cannot answer wait for that round. */
+constexpr uint64_t ERASER_LAST_ROUND_MS = 50;
+/* How long a leader keeps the log for responding peers that lack the erasure's entry. Afterwards
+ * they need a snapshot. */
+constexpr uint64_t ERASER_PEER_WAIT_MS = 10000;
+/* Interval at which the eraser checks for those peers, and for old snapshot files. */
+constexpr uint64_t ERASER_POLL_MS = 50;
+
 #endif

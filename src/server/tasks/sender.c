@@ -348,6 +348,8 @@ static bool about_differs(const struct about *a, const struct about *b)
         return true;
     if (a->resigned_term != b->resigned_term)
         return true;
+    if (a->erased != b->erased || a->is_erasure_blocked != b->is_erasure_blocked)
+        return true;
     return a->wants_to_lead != b->wants_to_lead || a->chosen_term != b->chosen_term;
 }
 
@@ -356,6 +358,7 @@ static void take_about(const struct shared *s, raft_time now, const struct peer 
     struct about about = s->self.about;
 
     priority_describe(s, now, p, &about);
+    erasure_describe(s, &about);
     if (about_differs(&j->about, &about))
         j->about_owed = true;
     j->about = about;

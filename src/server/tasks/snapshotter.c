@@ -137,7 +137,8 @@ static void compaction_end(struct shared *s, raft_time now, raft_index target, r
 
     /* The store on disk may be ahead of the core: a snapshot that was just installed is not
      * known to it yet. */
-    raft_compact(s->raft, MIN(MIN(target, store_synced), before.applied), entries_for_peers(s, now));
+    const raft_index allowed = MIN(before.applied, erasure_log_limit(s));
+    raft_compact(s->raft, MIN(MIN(target, store_synced), allowed), entries_for_peers(s, now));
     after = raft_status(s->raft);
     if (after.base.index == before.base.index) {
         if (store_synced >= target) { /* nothing can be deleted, so sets need not wait for it */
@@ -184,6 +185,8 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
         due[SNAPSHOTTER_RECALL] = 0;
     if (dump->ready && !needed && !BROKEN(DUMP_STAYS))
         due[SNAPSHOTTER_REMOVE] = awaited;
+    if (dump->ready && s->erasure.stage == ERASURE_FILES && dump->id.pos.index < s->erasure.index)
+        due[SNAPSHOTTER_REMOVE] = 0;
     /* If the store has not published all that the dump must contain, the applier's next commit
      * makes the dump due. */
     if (needed && !serves && s->store.published >= min)

@@ -26,6 +26,8 @@ struct writer_job {
     unsigned format;
     uint64_t log_bytes, log_entries, took_us;
     bool wants_checkpoint;
+    bool erases; /* the write is followed by the stage ERASURE_LOG */
+    enum err erase_err;
     enum err err;
 };
 
@@ -43,6 +45,11 @@ static bool paces_deletions(const struct shared *s)
     return !space_budget(s).log_deletes_at_once;
 }
 
+static bool erasure_waits(const struct shared *s)
+{
+    return s->erasure.stage == ERASURE_LOG && !shared_is_ending(s);
+}
+
 static raft_time writer_due(const struct shared *s, unsigned)
 {
     raft_time due = raft_write_due(s->raft);
@@ -52,6 +59,8 @@ static raft_time writer_due(const struct shared *s, unsigned)
         return RAFT_NEVER;
     if (due == 0 && raft_is_saved(s->raft) && paces_deletions(s))
         due = s->log.delete_at;
+    if (erasure_waits(s))
+        due = 0;
     return due > retry_at ? due : retry_at;
 }
 
@@ -63,6 +72,7 @@ static void writer_take(struct shared *s, raft_time now, void *job)
     stall_job_begins(s, STALL_WRITER);
     raft_next_write(s->raft, now, w);
     j->bytes = 0;
+    j->erases = erasure_waits(s);
     j->frees_space = space_budget(s).is_full;
     j->paced = w->first <= w->last && paces_deletions(s);
     j->format = s->format_upgrade.format;
@@ -100,12 +110,30 @@ static void writer_work(void *job)
     j->err = log_store_write(j->c.log, &write);
     j->took_us = clock_now_us() - began_us;
     FAILPOINT("log-write-done");
+    if (j->err == 0 && j->erases)
+        j->erase_err = log_store_erase(j->c.log, j->write.keep_from);
     /* A write deletes a limited number of compacted entries, and the core asks for more writes
      * until the rest is deleted. */
     if (j->err == 0)
         j->write.keep_from = log_store_kept_from(j->c.log, j->write.keep_from);
     log_store_used(j->c.log, &j->log_bytes, &j->log_entries);
     j->wants_checkpoint = log_store_wants_checkpoint(j->c.log);
+}
+
+/* The core compacts less than it is asked to if it has forgotten the term of an entry. */
+static void writer_erased(struct shared *s, raft_time now, const struct writer_job *j)
+{
+    struct why why;
+
+    if (j->erase_err == 0) {
+        erasure_enter(s, j->write.keep_from > s->erasure.index ? ERASURE_FILES : ERASURE_CUT);
+        return;
+    }
+    why_printf(&why, "the log cannot be copied: %s", err_text(j->erase_err));
+    if (j->erase_err == ERR_IO || j->erase_err == ERR_CORRUPT)
+        shared_fail_for(s, j->erase_err, &why);
+    else
+        erasure_fail(s, now, 0, ERASURE_CUT, &why);
 }
 
 static void writer_done(struct shared *s, raft_time now, void *job)
@@ -135,6 +163,8 @@ static void writer_done(struct shared *s, raft_time now, void *job)
         if (!BROKEN(WROTE_TOO_SOON))
             raft_wrote(s->raft, now, &j->write);
         tail_trim(&s->tail, raft_durable_index(s->raft));
+        if (j->erases)
+            writer_erased(s, now, j);
         break;
     case ERR_NO_SPACE:
         if (s->space.retry_write_at == 0)

@@ -1,7 +1,9 @@
 #include "store/disk/file.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
@@ -69,6 +71,24 @@ bool dir_contains(const char *directory, const char *name)
     struct stat status;
 
     return lstat(path_add(directory, name).text, &status) == 0;
+}
+
+enum err dir_find(const char *directory, const char *pattern, struct path *out)
+{
+    DIR *dir = opendir(directory);
+    const struct dirent *entry = NULL;
+
+    if (dir == NULL)
+        return err_from_errno(errno);
+    do
+        entry = readdir(dir);
+    while (entry != NULL && fnmatch(pattern, entry->d_name, 0) != 0);
+    if (entry != NULL)
+        *out = path_add(path_add(directory, "/").text, entry->d_name);
+
+    const enum err err = entry != NULL ? 0 : ERR_NOT_FOUND;
+    closedir(dir);
+    return err;
 }
 
 uint64_t dir_free(const char *path)
@@ -339,6 +359,7 @@ void file_free_deleted(int fd, atomic_ullong *steps)
     for (off_t size = status.st_size - FILE_FREE_BYTES; size > 0; size -= FILE_FREE_BYTES) {
         if (ftruncate(fd, size) != 0)
             return;
-        atomic_fetch_add(steps, 1);
+        if (steps != NULL)
+            atomic_fetch_add(steps, 1);
     }
 }

@@ -37,6 +37,8 @@ enum err file_failed(struct why *why, const char *what, const char *path);
  * there is no limit. */
 uint64_t file_growth(uint64_t size);
 bool dir_contains(const char *directory, const char *name); /* `name` begins with a slash */
+/* Finds an entry whose name matches the shell pattern. Returns ERR_NOT_FOUND if there is none. */
+enum err dir_find(const char *directory, const char *pattern, struct path *out);
 /* These return the free and the total bytes of the directory's disk, or UINT64_MAX if unknown. */
 uint64_t dir_free(const char *path);
 uint64_t dir_disk_size(const char *path);
@@ -96,8 +98,9 @@ extern thread_local struct file_flush {
      * the flush ends sooner. The pointer may be NULL. */
     const atomic_bool *is_urgent;
 } file_flush;
-/* Frees most blocks of a large deleted file in pieces, which it counts in *steps. Closing the file
- * would free them all at once, and look like a hung disk. A file that has a name is not changed. */
+/* Frees most blocks of a large deleted file in pieces, which it counts in *steps unless that is
+ * NULL. Closing the file would free them all at once, and look like a hung disk. A file that has a
+ * name is not changed. */
 void file_free_deleted(int fd, atomic_ullong *steps);
 
 #endif

@@ -98,6 +98,8 @@ static enum err apply(struct kv_applying *a, const struct command *c)
         return kv_compact_by_retention(a, c->compact_revision);
     case COMMAND_COMPACT:
         return kv_compact_by_request(a, c->compact_revision);
+    case COMMAND_ERASE:
+        return kv_compact_for_erasure(a, c->compact_revision);
     case COMMAND_UNDO:
         return kv_undo_apply(a, &c->undo);
     case COMMAND_RENEW:

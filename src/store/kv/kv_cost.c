@@ -484,6 +484,7 @@ static command_counter *counter_of(const struct command *c)
     case COMMAND_FORMAT:
     case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
     case COMMAND_ELAPSED:
     case COMMAND_BUMP:
         break;

@@ -58,6 +58,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_RESTORE_ABANDON:
     case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
     case COMMAND_UNDO:
     case COMMAND_RENEW_LEASE:
     case COMMAND_BUMP:

@@ -135,6 +135,7 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
 {
     metadata_record_restore(&m, m.store_revision);
     m.hash_key = (struct hash_key){0, 0};
+    m.erased = 0;
     metadata_set_auth_of_backup(&m, kind == DUMP_OF_KEYS ? (struct auth_metadata){} : m.auth);
     return m;
 }
@@ -223,6 +224,12 @@ enum err kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope
                    out);
 }
 
+enum err kv_dump_snapshot(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
+                          struct dump_id *out)
+{
+    return dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, AUTH_MODE_UNKNOWN, out);
+}
+
 enum err kv_store_hash_as_backup(struct kv_store *s, const atomic_bool *cancel, uint64_t *out)
 {
     bytes_auto_t value = {.limit = BYTES_NO_LIMIT};
@@ -263,7 +270,7 @@ static enum err check_space(struct kv_store *s, uint64_t cluster, const atomic_b
     if (available > 2 * (kv_store_used(s) + kv_store_history_used(s) + s->queue_committed) + DUMP_FILE_RESERVE)
         return 0;
     counter = dump_file_new_counter();
-    err = dump_to(s, cluster, counter, cancel, DUMP_OF_SNAPSHOT, AUTH_MODE_UNKNOWN, &id);
+    err = kv_dump_snapshot(s, cluster, counter, cancel, &id);
     dump_file_free(counter);
     if (err != 0 || available >= id.size + DUMP_FILE_RESERVE)
         return err;
@@ -281,7 +288,7 @@ enum err kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, 
     if (err == 0)
         err = dump_file_create(file);
     if (err == 0)
-        err = dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, AUTH_MODE_UNKNOWN, &id);
+        err = kv_dump_snapshot(s, cluster, file, cancel, &id);
     if (err == 0)
         err = dump_file_publish(file, path);
     dump_file_free(file);
@@ -327,6 +334,7 @@ struct loading {
     struct kv_state state;
     struct kv_usage usage; /* once all is loaded */
     bool is_backup;
+    bool shares_disk; /* with a log, which a new member does not have */
 };
 
 static enum err load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, struct record *r)
@@ -431,18 +439,12 @@ static enum err load_piece(struct loading *l)
     return env_write_end(l->fresh, txn, err);
 }
 
-/* A new member has no log that needs the disk. */
-static bool shares_disk(const struct loading *l)
-{
-    return l->store->state.applied.index != 0;
-}
-
 /* Keeps the sync at the end short. */
 static enum err write_out(const struct loading *l, unsigned pieces)
 {
     if (pieces % KV_LOAD_SYNC_PIECES == 0)
         return env_sync(l->fresh);
-    return shares_disk(l) ? file_write_out(l->fresh->file->fd, 0, 0) : file_write_behind(l->fresh->file->fd);
+    return l->shares_disk ? file_write_out(l->fresh->file->fd, 0, 0) : file_write_behind(l->fresh->file->fd);
 }
 
 /* Loads all records; only the trailer shows whether the snapshot is valid. */
@@ -461,35 +463,65 @@ static enum err load_all(struct loading *l)
         err = load_piece(l);
         if (err == 0)
             err = write_out(l, pieces);
-        if (err == 0 && shares_disk(l))
+        if (err == 0 && l->shares_disk)
             kv_dump_pause(began, l->cancel);
     }
     return err;
 }
 
+static enum err load_shadow(struct loading *l)
+{
+    const enum err err = env_open_shadow(l->store->env, &l->fresh);
+
+    l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = l->r->header.restoring};
+    return err == 0 ? load_all(l) : err;
+}
+
+static struct kv_position position_of(const struct dump_header *h)
+{
+    return (struct kv_position){
+        .applied = h->position, .config_index = h->config_index, .members = h->members, .metadata = h->metadata};
+}
+
+enum err kv_dump_load_shadow(struct kv_store *s, struct reader *r, const atomic_bool *cancel, struct env **shadow)
+{
+    if (!dump_read_header(r))
+        return r->err;
+
+    const struct kv_position as = position_of(&r->header);
+    struct loading l = {.store = s, .r = r, .cancel = cancel, .as = &as, .shares_disk = true};
+    const enum err err = load_shadow(&l);
+
+    *shadow = l.fresh;
+    return err;
+}
+
+void kv_adopt_state(struct kv_store *s, const struct kv_state *state, struct kv_usage usage)
+{
+    CHECK(state->queue.count == 0);
+    s->state = *state;
+    CHECK(queue_build_index(&(struct queue){.extent = &s->state.queue}, s->queue_versions) == 0);
+    kv_update_committed(s, usage);
+    kv_update_free_space(s);
+}
+
 static enum err replace(struct loading *l)
 {
     struct kv_store *s = l->store;
-    enum err err = env_open_shadow(s->env, &l->fresh);
 
     CHECK(s->open.txn == NULL);
-    l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = l->r->header.restoring};
-    if (err == 0)
-        err = load_all(l);
+    l->shares_disk = s->state.applied.index != 0;
+    enum err err = load_shadow(l);
     if (err == 0) {
         kv_update_compact_revision(s, l->state.metadata.compact_revision);
-        err = env_swap(s->env, l->fresh, &s->steps);
+        err = env_swap(s->env, l->fresh);
     }
-    env_discard_shadow(s->env, l->fresh);
+    env_discard_shadow(s->env, l->fresh, &s->steps);
     if (err != 0)
         return err;
-    s->state = l->state;
-    err = queue_build_index(&(struct queue){.extent = &s->state.queue}, s->queue_versions);
-    CHECK(err == 0); /* a loaded store has an empty queue */
+    kv_adopt_state(s, &l->state, l->usage);
     s->needs_trim = false;
-    kv_update_committed(s, l->usage);
     kv_recent_restart(s->recent, s->state.applied.index);
-    kv_update_free_space(s);
     return atomic_load(&s->quarantined) ? kv_store_end_quarantine(s) : 0;
 }
 
@@ -507,8 +539,7 @@ enum err kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, c
     if (err == 0 && h->metadata.format >= FORMAT_USERS && !hash_key_is_set(h->metadata.hash_key))
         err = ERR_FORMAT; /* a backup */
     if (err == 0) {
-        const struct kv_position as = {
-            .applied = h->position, .config_index = h->config_index, .members = h->members, .metadata = h->metadata};
+        const struct kv_position as = position_of(h);
 
         err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
     }

@@ -436,6 +436,18 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before, uint64_t held);
  * disk is free. */
 bool kv_file_is_near_limit(const struct kv_store *s);
 
+/* ---- kv_store.c and kv_dump.c, for kv_copy.c ---- */
+
+/* Opens a store in an environment that is already open, and that it then owns. */
+enum err kv_store_open_in(struct env *env, uint64_t max_size, struct kv_store **out);
+/* Writes a snapshot to the open, empty `file`, like kv_store_backup. */
+enum err kv_dump_snapshot(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
+                          struct dump_id *out);
+/* Loads a snapshot into a shadow of `s`. The caller discards *shadow, even after an error. */
+enum err kv_dump_load_shadow(struct kv_store *s, struct reader *r, const atomic_bool *cancel, struct env **shadow);
+/* Records the state of the file that env_swap has just put in place. Its queue must be empty. */
+void kv_adopt_state(struct kv_store *s, const struct kv_state *state, struct kv_usage usage);
+
 /* ---- kv_quarantine.c ---- */
 
 /* The content of the file that marks the store as quarantined. `there` is true if the file exists,

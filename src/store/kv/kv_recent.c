@@ -156,6 +156,7 @@ static bool fits(const struct kv_recent *r, const struct entry *e, const struct 
     case COMMAND_FORMAT:
     case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
+    case COMMAND_ERASE:
     case COMMAND_ELAPSED:
     case COMMAND_BUMP:
     case COMMAND_AUTH:

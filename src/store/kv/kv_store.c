@@ -81,6 +81,8 @@ static enum err load(struct kv_store *s)
 
     if (err != 0)
         return err;
+    s->read_txns = xcalloc(s->env->options.readers, sizeof *s->read_txns);
+    env_work_begin(s->env);
     err = kv_read_state(s, r->txn, &s->state);
     if (err == 0)
         err = kv_read_position(s, r->txn, &position);
@@ -95,6 +97,8 @@ static enum err load(struct kv_store *s)
     }
     env_read_end(s->env, r);
     kv_update_free_space(s);
+    env_work_end(s->env);
+    s->recent = kv_recent_new(s->state.applied.index);
     return err;
 }
 
@@ -123,30 +127,47 @@ static enum err open_env(struct kv_store *s, const char *path, unsigned readers,
     err = env_open(path, &options, &s->env, why);
     if (err != 0)
         return err;
-    s->read_txns = xcalloc(options.readers, sizeof *s->read_txns);
-    env_work_begin(s->env);
     err = load(s);
-    env_work_end(s->env);
     return err == 0 ? 0 : why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
 }
 
-enum err kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+static struct kv_store *new_store(uint64_t max_size)
 {
     struct kv_store *s = xcalloc(1, sizeof *s);
-    enum err err;
 
     s->max_size = MAX(max_size, KV_SIZE_MIN);
     s->reserve = kv_reserve_of(s->max_size);
     atomic_init(&s->open_keys, -1);
     s->queue_versions = queue_versions_new();
-    err = open_env(s, path, readers, why);
-    s->recent = kv_recent_new(s->state.applied.index);
     s->bookmarks = kv_bookmarks_new();
     s->history_bookmarks = kv_bookmarks_new();
+    return s;
+}
+
+enum err kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+{
+    struct kv_store *s = new_store(max_size);
+    const enum err err = open_env(s, path, readers, why);
+
     if (err == 0)
         *out = s;
     else
         kv_store_close(s);
+    return err;
+}
+
+enum err kv_store_open_in(struct env *env, uint64_t max_size, struct kv_store **out)
+{
+    struct kv_store *s = new_store(max_size);
+
+    s->env = env;
+    const enum err err = load(s);
+    if (err == 0) {
+        *out = s;
+        return 0;
+    }
+    s->env = NULL;
+    kv_store_close(s);
     return err;
 }
 

@@ -330,17 +330,17 @@ bool env_is_replaced(struct env *e);
 /* ---- a shadow: a second environment that is filled, and then replaces the first ---- */
 
 /* Creates an empty shadow environment with the same tables as `e`. Its commits are not synced until
- * env_swap, and its writes never return ERR_AGAIN. Only the writer of `e` may call the functions in
- * this section. The errors are as for env_open. */
+ * env_swap, and its writes never return ERR_AGAIN. An environment has at most one shadow, which any
+ * one thread may open, fill and discard. The errors are as for env_open. */
 enum err env_open_shadow(struct env *e, struct env **out);
-/* Syncs the shadow and replaces the file of `e` with it, by a single rename. Open readers continue
- * to see the old file, new readers see the new file, and a crash leaves one file or the other.
- * Afterwards `shadow` is empty, and the caller must pass it to env_discard_shadow. An error
- * normally leaves `e` unchanged. But if it is unknown whether the rename has reached the disk, all
- * later writes fail with ERR_IO (see env_write_begin).
- * *steps counts the progress of freeing the old file. */
-enum err env_swap(struct env *e, struct env *shadow, atomic_ullong *steps);
-/* Closes the shadow, which may be NULL, and removes its remaining files. */
-void env_discard_shadow(struct env *e, struct env *shadow);
+/* Syncs the shadow and replaces the file of `e` with it, by a single rename. Only the writer of `e`
+ * may call it. Open readers continue to see the old file, new readers see the new file, and a crash
+ * leaves one file or the other. Afterwards `shadow` has the old file, and may only be discarded. An
+ * error normally leaves `e` unchanged. But if it is unknown whether the rename has reached the
+ * disk, all later writes fail with ERR_IO (see env_write_begin). */
+enum err env_swap(struct env *e, struct env *shadow);
+/* Closes the shadow, which may be NULL, and removes its remaining files. *steps counts the progress
+ * of freeing a file that env_swap has replaced; `steps` may be NULL. */
+void env_discard_shadow(struct env *e, struct env *shadow, atomic_ullong *steps);
 
 #endif

@@ -39,10 +39,12 @@ enum err env_open_shadow(struct env *e, struct env **out)
     return err;
 }
 
-void env_discard_shadow(struct env *e, struct env *shadow)
+void env_discard_shadow(struct env *e, struct env *shadow, atomic_ullong *steps)
 {
     if (shadow == NULL)
         return;
+    if (shadow->file->users == 1) /* otherwise the last reader frees it */
+        file_free_deleted(shadow->file->fd, steps);
     env_close(shadow);
     (void)env_remove(path_add(e->path, ENV_SHADOW).text); /* or the next call or start does it */
 }
@@ -61,12 +63,15 @@ static enum err move_files(const struct env *e, const struct env *shadow)
     return dir_sync(e->path);
 }
 
-enum err env_swap(struct env *e, struct env *shadow, atomic_ullong *steps)
+enum err env_swap(struct env *e, struct env *shadow)
 {
     struct env_file *old = e->file;
     enum err err = env_sync(shadow);
 
     CHECK(shadow->open == 0);
+    env_release_pages(shadow);
+    for (struct env_reader *r = shadow->idle; r != NULL; r = r->next)
+        env_reader_clear(r);
     if (err == 0)
         err = env_error(shadow, mdb_env_set_flags(shadow->file->mdb, MDB_NOSYNC, 0));
     if (err != 0)
@@ -86,11 +91,8 @@ enum err env_swap(struct env *e, struct env *shadow, atomic_ullong *steps)
         env_reader_clear(r);
     pthread_mutex_unlock(&e->lock);
     atomic_fetch_add(&e->moves, 1);
-    shadow->file = NULL;
+    shadow->file = old;
     e->trim_next = 0;
     atomic_store(&e->failed, 0); /* it concerned the old file */
-    if (old->users == 1)         /* otherwise the last reader frees it */
-        file_free_deleted(old->fd, steps);
-    env_file_release(old);
     return 0;
 }

@@ -55,6 +55,9 @@ static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wri
  * in their last pages and need more disk requests. Larger rows would make it slower to find one
  * entry. Readers accept rows of any size. */
 constexpr size_t LOG_ROW_BYTES = (64u << 10) - 24;
+/* Maximum number and size of the entries that are copied to a new file in one transaction. */
+constexpr unsigned LOG_COPY_ENTRIES = 1024;
+constexpr size_t LOG_COPY_BYTES = 4 << 20;
 /* Maximum number of threads that read the log at the same time. A further reader gets
  * ERR_NO_RESOURCES. */
 constexpr unsigned LOG_READERS = 32;

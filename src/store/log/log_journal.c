@@ -318,6 +318,29 @@ void log_journal_next(struct log_journal *j)
     j->unsure = false;
 }
 
+/* Writes the first `size` bytes of j->block. */
+static enum err write_block(struct log_journal *j, uint64_t offset, uint32_t size)
+{
+    const enum err err = file_write(j->fd, offset, j->block, size);
+
+    if (err != 0 && errno == EINVAL && leave_direct(j->fd))
+        return file_write(j->fd, offset, j->block, size);
+    return err;
+}
+
+static_assert(FILE_SIZE % JOURNAL_RECORD_MAX == 0, "the pieces of log_journal_clear fill the file");
+
+enum err log_journal_clear(struct log_journal *j)
+{
+    enum err err = 0;
+
+    CHECK(j->end == 0);
+    memset(j->block, 0, JOURNAL_RECORD_MAX);
+    for (uint64_t offset = 0; err == 0 && offset < FILE_SIZE; offset += JOURNAL_RECORD_MAX)
+        err = write_block(j, offset, JOURNAL_RECORD_MAX);
+    return err;
+}
+
 /* Spreads a record of that size over its sectors, from the end to the beginning, and adds their
  * checksums. */
 static void add_sector_checksums(struct log_journal *j, uint32_t size)
@@ -375,9 +398,7 @@ enum err log_journal_append(struct log_journal *j, const struct log_write *w, st
         return ERR_IO;
     size = build_record(j, w, base);
     CHECK(size <= JOURNAL_HALF_SIZE - j->end);
-    err = file_write(j->fd, offset, j->block, size);
-    if (err != 0 && errno == EINVAL && leave_direct(j->fd))
-        err = file_write(j->fd, offset, j->block, size);
+    err = write_block(j, offset, size);
     j->unsure = err == ERR_NO_SPACE;
     j->failed = err != 0 && !j->unsure;
     if (err != 0)

@@ -99,6 +99,9 @@ bool log_journal_is_linked(const struct log_journal *j);
  * have been checkpointed. */
 void log_journal_next(struct log_journal *j);
 
+/* Overwrites the whole file with zeros, durably. All generations must have been checkpointed. */
+enum err log_journal_clear(struct log_journal *j);
+
 /* Appends a record for the write *w, which is durable on return. `base` is the position before the
  * log's first entry after that write. The current generation must have space for the record, and
  * w->reset must be false. After ERR_NO_SPACE, the caller may retry this write or try another (see

@@ -531,6 +531,37 @@ enum err log_store_write(struct log_store *s, const struct log_write *w)
     return 0;
 }
 
+enum err log_store_erase(struct log_store *s, raft_index keep_from)
+{
+    const raft_index index = MAX(keep_from - 1, s->state.base.index);
+    const struct raft_pos base = {.index = index, .term = log_term(&s->state, index)};
+    const struct log_write deletion = {.hard = s->state.hard, .first = 1, .last = 0};
+
+    CHECK(keep_from > 0);
+    CHECK(index <= s->state.last);
+    pthread_mutex_lock(&s->table_lock);
+    enum err err = checkpoint_all(s);
+    if (err == 0)
+        err = log_journal_clear(&s->journal);
+    FAILPOINT("journal-cleared");
+    if (err == 0)
+        err = log_table_rewrite(&s->table, s->state.hard, base, s->journal.generation - 1);
+
+    pthread_mutex_lock(&s->memory_lock);
+    if (err == 0)
+        log_state_write(&s->state, &deletion, base);
+    s->table_use = s->table.use;
+    note_use(s);
+    pthread_mutex_unlock(&s->memory_lock);
+    pthread_mutex_unlock(&s->table_lock);
+    return err;
+}
+
+bool log_store_is_replaced(struct log_store *s)
+{
+    return env_is_replaced(s->table.env);
+}
+
 /* ---- the applied position ---- */
 
 void log_store_record_applied(struct log_store *s, struct log_applied applied)

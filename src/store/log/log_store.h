@@ -116,6 +116,14 @@ static inline bool log_write_has_entries(const struct log_write *w)
 }
 enum err log_store_write(struct log_store *s, const struct log_write *w);
 
+/* Deletes all entries before `keep_from`, and leaves no trace of them or of other deleted entries
+ * in the log's files: it clears the journal, and copies the other entries to a new LMDB file. A
+ * crash or an error may leave traces, but loses nothing. Only the writer task may call it. */
+enum err log_store_erase(struct log_store *s, raft_index keep_from);
+/* Returns whether the log's LMDB file was replaced by something other than raftd. Any thread may
+ * call it. */
+bool log_store_is_replaced(struct log_store *s);
+
 /* Reports the progress of deleting the entries before `keep_from`, which may take several writes.
  * Returns the index of the log's first entry while there is more to delete, and `keep_from` once
  * the deletion is finished. Only the writer task may call this function. */

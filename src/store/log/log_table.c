@@ -553,3 +553,48 @@ enum err log_table_read(struct log_table *t, raft_index first, raft_index last, 
         entry_unref(out[--n]);
     return err;
 }
+
+/* ---- a new file ---- */
+
+/* Appends the next entries of `from` to `to`. It writes the other records even if none is left. */
+static enum err copy_batch(struct log_table *from, struct log_table *to, struct raft_hard_state hard,
+                           struct raft_pos base, uint64_t checkpointed)
+{
+    const raft_index first = to->use.base + to->use.entries + 1, last = from->use.base + from->use.entries;
+    struct entry *entries[LOG_COPY_ENTRIES];
+    unsigned count = 0;
+    enum err err = 0;
+
+    if (first <= last)
+        err = log_table_read(from, first, last, LOG_COPY_BYTES, LOG_COPY_ENTRIES, entries, &count);
+
+    const struct log_write w = {.hard = hard, .first = first, .last = first + count - 1, .entries = entries};
+    if (err == 0)
+        err = log_table_write(to, &w, base, checkpointed);
+    while (count > 0)
+        entry_unref(entries[--count]);
+    return err;
+}
+
+enum err log_table_rewrite(struct log_table *t, struct raft_hard_state hard, struct raft_pos base,
+                           uint64_t checkpointed)
+{
+    const uint64_t kept = t->use.base + t->use.entries - base.index;
+    struct log_table fresh = {.journal = t->journal, .use.base = base.index, .disk_max = ENV_ANY_SIZE};
+    enum err err = env_open_shadow(t->env, &fresh.env);
+
+    CHECK(base.index >= t->use.base);
+    CHECK(kept <= t->use.entries);
+    if (err == 0)
+        err = log_table_raise_format(&fresh, t->format);
+    if (err == 0)
+        err = copy_batch(t, &fresh, hard, base, checkpointed);
+    while (err == 0 && fresh.use.entries < kept)
+        err = copy_batch(t, &fresh, hard, base, checkpointed);
+    if (err == 0)
+        err = env_swap(t->env, fresh.env);
+    if (err == 0)
+        t->use = fresh.use;
+    env_discard_shadow(t->env, fresh.env, NULL);
+    return err;
+}

@@ -58,6 +58,10 @@ enum err log_table_raise_format(struct log_table *t, unsigned format);
  * that the journal is checkpointed up to the generation `checkpointed`. w->keep_from is ignored. If
  * w->reset is set, `base` must be w->base. The errors are as for log_store_write. */
 enum err log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
+/* Replaces the file by a new one that has only the entries after `base`, atomically and durably.
+ * The journal must be checkpointed up to the generation `checkpointed`, and be empty after it. */
+enum err log_table_rewrite(struct log_table *t, struct raft_hard_state hard, struct raft_pos base,
+                           uint64_t checkpointed);
 /* Releases all but a few of LMDB's free pages to the file system, if the disk needs the space. Each
  * log_table_write also does this. */
 void log_table_return_pages(struct log_table *t);

@@ -204,6 +204,7 @@ def history():
     call("undo", prefix=["undo/", "app/"], to=str(first), seen=second, dry_run=True, diff=True, limit=10)
     call("undo", all=True, to=str(first), by="ops", dry_run=True, include_ttl=True, skip_ttl=True)
     call("undo", revision=second)
+    call("erase", revision=first, dry_run=True)
     return first
 
 

@@ -58,10 +58,9 @@ has app/size small
 
 put password old
 leaked=$revision
-put password new
-type_example compact 2d
+type_example erase 2d
 next=$(tr -dc 0-9 <<<"$typed")
-type_example compact "1d; s/4712/$next/"
+type_example erase "1d; s/4712/$next -yes/"
 matches "the old secret cannot be read any more" 'has been compacted' \
     "$(type_command "raftctl get -at $leaked password"; cat typed.last)"
 

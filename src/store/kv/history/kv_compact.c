@@ -2,6 +2,8 @@
  * needs a scan, because the first row of each revision holds the totals of all earlier rows. */
 #include "store/kv/history/kv_compact.h"
 
+#include <sys/param.h>
+
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv/history/kv_history.h"
@@ -56,10 +58,24 @@ static enum err describe(const struct kv_rows *rows, const struct metadata *meta
 
 /* ---- the commands ---- */
 
+/* Discards the rows before the revision `first`. */
+static enum err drop_before(const struct kv_rows *rows, struct metadata *m, raft_index first)
+{
+    struct history_totals dropped;
+    const enum err err = totals_before(rows, m, first, &dropped);
+
+    if (err != 0)
+        return err;
+    m->kept.bytes -= dropped.bytes - m->dropped.bytes;
+    m->kept.sum -= dropped.sum - m->dropped.sum;
+    m->dropped = dropped;
+    m->first = first;
+    return 0;
+}
+
 static enum err raise_compact_revision(const struct kv_rows *rows, struct metadata *m, raft_index compact_revision)
 {
     struct history_revision last = {.time_ms = m->compact_time_ms};
-    struct history_totals dropped;
     enum err err = 0;
 
     if (compact_revision <= m->compact_revision)
@@ -68,14 +84,12 @@ static enum err raise_compact_revision(const struct kv_rows *rows, struct metada
     if (err == 0)
         err = describe(rows, m, compact_revision, &last);
     if (err == 0 || err == ERR_NOT_FOUND)
-        err = totals_before(rows, m, compact_revision, &dropped);
+        err = drop_before(rows, m, compact_revision);
     if (err != 0)
         return err;
-    m->kept.bytes -= dropped.bytes - m->dropped.bytes;
-    m->kept.sum -= dropped.sum - m->dropped.sum;
-    m->dropped = dropped;
+    if (BROKEN(COMPACT_REVISION_DROPS_ITS_CHANGES))
+        m->first++;
     m->compact_revision = compact_revision;
-    m->first = BROKEN(COMPACT_REVISION_DROPS_ITS_CHANGES) ? compact_revision + 1 : compact_revision;
     m->compact_time_ms = last.time_ms;
     return 0;
 }
@@ -115,6 +129,27 @@ enum err kv_compact_by_request(struct kv_applying *a, raft_index compact_revisio
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
     m->compacted = compact_revision;
     return raise_compact_revision(&a->tables->rows, m, compact_revision);
+}
+
+/* The rows of `revision` hold the values that it has replaced, so they must go too. */
+enum err kv_compact_for_erasure(struct kv_applying *a, raft_index revision)
+{
+    const struct kv_rows *rows = &a->tables->rows;
+    struct metadata *m = a->metadata;
+
+    if (revision > m->store_revision)
+        return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
+    enum err err = kv_rows_settle(rows);
+    if (err == 0)
+        err = raise_compact_revision(rows, m, revision);
+    if (err == 0 && m->first == revision)
+        err = drop_before(rows, m, revision + 1);
+    if (err != 0)
+        return err;
+    m->erased = MAX(m->erased, revision);
+    if (m->first > m->store_revision) /* as for COMMAND_AUTO_COMPACT */
+        m->store_revision = a->index;
+    return 0;
 }
 
 /* ---- searches ---- */
@@ -169,4 +204,40 @@ enum err kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct histo
 enum err kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)
 {
     return describe(&kv_read_txn_tables(t, NULL)->rows, kv_read_txn_metadata(t), revision, out);
+}
+
+static enum err count_changes(const struct kv_rows *rows, raft_index first, raft_index last, uint64_t *count)
+{
+    struct history_position next = {first, 0};
+
+    for (;;) {
+        struct history_row row;
+        const enum err err = kv_rows_take(rows, &next, &row);
+
+        if (err != 0)
+            return err == ERR_NOT_FOUND ? 0 : err;
+        if (row.position.revision > last)
+            return 0;
+        (*count)++;
+    }
+}
+
+enum err kv_history_measure(struct kv_read_txn *t, struct budget *budget, raft_index last, struct history_extent *out)
+{
+    const struct metadata *m = kv_read_txn_metadata(t);
+    struct history_revision newest;
+    struct history_row oldest;
+    enum err err = kv_history_describe(t, last, &newest);
+
+    *out = (struct history_extent){.is_counted = true, .last_ms = m->compact_time_ms};
+    if (err != 0)
+        return err == ERR_NOT_FOUND ? 0 : err;
+    err = kv_compact_find_revision(&kv_read_txn_tables(t, NULL)->rows, m->first, &oldest);
+    if (err != 0)
+        return err;
+    out->first_ms = oldest.origin.time_ms;
+    out->last_ms = newest.time_ms;
+    err = count_changes(&kv_read_txn_tables(t, budget)->rows, m->first, last, &out->changes);
+    out->is_counted = err == 0;
+    return err == ERR_TIMEOUT ? 0 : err;
 }

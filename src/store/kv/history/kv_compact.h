@@ -12,6 +12,8 @@
 enum err kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision);
 /* Applies a COMMAND_COMPACT, which a client has requested. */
 enum err kv_compact_by_request(struct kv_applying *a, raft_index compact_revision);
+/* Applies a COMMAND_ERASE. */
+enum err kv_compact_for_erasure(struct kv_applying *a, raft_index revision);
 
 /* Finds the first history row whose revision is at least `revision`. */
 enum err kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out);

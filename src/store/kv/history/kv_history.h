@@ -71,6 +71,10 @@ enum err kv_history_describe(struct kv_read_txn *t, raft_index revision, struct 
  * ERR_NOT_FOUND if all revisions fit. */
 enum err kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
 
+/* Measures the changes up to the revision `last`. Only counting them needs a scan, which ends with
+ * the budget. */
+enum err kv_history_measure(struct kv_read_txn *t, struct budget *budget, raft_index last, struct history_extent *out);
+
 /* Finds the user whose changes occupy the most bytes of the history, or the client address if the
  * cluster has no users. Returns ERR_NOT_FOUND if the history is empty. */
 enum err kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out);

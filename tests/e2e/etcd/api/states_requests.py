@@ -101,6 +101,7 @@ HTTP_REQUESTS = reads_of_store("stale") + reads_of_store("stale=0") + list(map(g
             Http("POST", "/undo?all&to=9&by=a&dry-run&diff&limit=1"),
             Http("POST", "/undo?prefix=none/&to=9&seen=9&include-ttl&skip-ttl"),
             Http("POST", "/undo?revision=5&dry-run&skip-ttl")),
+    Http("POST", "/erase?revision=5&dry-run"),
     Http("PUT", "/backup?ignore-backup-auth&dry-run", "no backup", {"If-Match": '"1"'}, refused=412),
     *racing(post("/users/add?force", name="web", rights="read:w/", ttl=3600),
             post("/users/grant?force", name="web", rights="write:w/"),
