@@ -72,6 +72,10 @@ constexpr uint64_t LOGIN_LIFETIME_MS = UINT64_C(12) * 3600 * 1000;
 constexpr unsigned TOKEN_USES_ROWS = 4096;
 constexpr unsigned TOKEN_USES_WAYS = 8;
 
+/* Maximum time by which a burst of logins extends their deadlines, to make them differ. Beyond it,
+ * two logins of a user may get the same token, and a sign-out then ends both. */
+constexpr uint64_t LOGIN_TIME_LEAD_MS = 100;
+
 /* ---- tokens with a lifetime ---- */
 
 /* If the cluster's time moves back by at most this much, as after a delayed report or a change of

@@ -14,7 +14,7 @@
 
 struct encoded_token {
     uint8_t login_hash[AUTH_TOKEN_HASH_SIZE];
-    uint8_t deadline_ms[8], idle_ms[8], login_id[AUTH_LOGIN_ID_SIZE];
+    uint8_t deadline_ms[8], idle_ms[8];
     uint8_t mac[SHA256_DIGEST_LENGTH];
 };
 #define FIELDS_SIZE offsetof(struct encoded_token, mac)
@@ -42,7 +42,6 @@ void timed_token_format(const struct auth_status *status, const struct timed_tok
     memcpy(encoded.login_hash, token->login_hash, sizeof encoded.login_hash);
     codec_put_u64(encoded.deadline_ms, token->deadline_ms);
     codec_put_u64(encoded.idle_ms, token->idle_ms);
-    codec_put_u64(encoded.login_id, token->login_id);
     compute_mac(status, &encoded, encoded.mac);
     memcpy(text, PREFIX, sizeof PREFIX);
     text_hex(text + strlen(PREFIX), (const uint8_t *)&encoded, sizeof encoded);
@@ -84,7 +83,7 @@ static struct timed_token fields_of(const struct encoded_token *encoded)
 {
     struct timed_token token = {.deadline_ms = codec_get_u64(encoded->deadline_ms),
                                 .idle_ms = codec_get_u64(encoded->idle_ms),
-                                .login_id = codec_get_u64(encoded->login_id)};
+                                .login_id = 1 + codec_get_u64(encoded->mac) % (AUTH_ALL_LOGINS - 1)};
 
     memcpy(token.login_hash, encoded->login_hash, sizeof token.login_hash);
     return token;

@@ -1,9 +1,9 @@
 /* timed_token.h -- login tokens that expire (raftd-etcd(7), Tokens).
  *
- * A timed token contains the hash of a user's login token (accounts.h), a deadline, a random ID,
- * and an HMAC of these under the cluster's login key. Every member can therefore verify it without
- * shared state. It is revoked together with the login token, or by its ID when the client signs
- * out. The hash does not reveal the login token.
+ * A timed token contains the hash of a user's login token (accounts.h), a deadline, and an HMAC of
+ * both under the cluster's login key. Every member can therefore verify it without shared state. It
+ * is revoked together with the login token, or by its ID when the client signs out. The hash does
+ * not reveal the login token.
  *
  * A token may also have an idle timeout. It then stays valid beyond its deadline on each member
  * where it is used often enough. Like etcd, a member tracks that use only in its own memory.
@@ -18,13 +18,13 @@
 #include "base/bytes.h"
 #include "wire/auth/auth_update.h"
 
-#define TIMED_TOKEN_SIZE 179 /* including the NUL */
+#define TIMED_TOKEN_SIZE 163 /* including the NUL */
 
 struct timed_token {
     uint8_t login_hash[AUTH_TOKEN_HASH_SIZE];
     uint64_t deadline_ms;
-    uint64_t idle_ms; /* 0 if use does not extend the lifetime */
-    uint64_t login_id;
+    uint64_t idle_ms;  /* 0 if use does not extend the lifetime */
+    uint64_t login_id; /* follows from the HMAC, so timed_token_format ignores it */
 };
 
 /* The deadlines of recently used tokens. A zeroed struct is an empty table. */

@@ -30,15 +30,26 @@ static bool is_login_token(struct users *users, const uint8_t hash[USERS_HASH_SI
     return token != NULL && token == &token->account->login;
 }
 
+/* With the lock. Only their deadlines tell a user's logins apart, so each gets its own
+ * millisecond. */
+static uint64_t next_login_time(struct users *users)
+{
+    const uint64_t now_ms = clock_wall_ms();
+
+    users->last_login_ms++;
+    if (users->last_login_ms < now_ms || users->last_login_ms > now_ms + LOGIN_TIME_LEAD_MS)
+        users->last_login_ms = now_ms;
+    return users->last_login_ms;
+}
+
 bool users_issue_timed_token(struct users *users, struct view login_token, struct token_ttl ttl,
                              char out[TIMED_TOKEN_SIZE])
 {
-    struct timed_token token = {.deadline_ms = clock_wall_ms() + ttl.ms,
-                                .idle_ms = ttl.is_fixed ? 0 : ttl.ms,
-                                .login_id = 1 + clock_random() % (AUTH_ALL_LOGINS - 1)};
+    struct timed_token token = {.idle_ms = ttl.is_fixed ? 0 : ttl.ms};
 
     accounts_hash_token(login_token, token.login_hash);
     pthread_mutex_lock(&users->lock);
+    token.deadline_ms = next_login_time(users) + ttl.ms;
     const bool is_issued = is_login_token(users, token.login_hash);
     if (is_issued)
         timed_token_format(&users->of_store.status, &token, out);

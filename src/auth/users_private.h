@@ -15,6 +15,7 @@ struct users {
     struct why lockout;                /* likewise; the result of users_lockout */
     bool is_lockout_current;           /* likewise; no table has changed since then */
     struct token_uses token_uses;      /* likewise */
+    uint64_t last_login_ms;            /* likewise */
     /* Likewise. The cluster's time minus the monotonic clock, and a time that it has reached. */
     int64_t time_offset_ms;
     uint64_t time_floor_ms;

@@ -239,6 +239,7 @@ START_TEST(a_timed_token_stands_for_a_login_and_cannot_be_altered)
     ck_assert(!users_issue_timed_token(test_users(), V("web"), hour, token));
     ck_assert(users_issue_timed_token(test_users(), view_of_text(login.login_token), hour, token));
     ck_assert(is_known(token));
+    ck_assert_uint_eq(strlen(token), 162); /* members of 0.9.0 must accept it too */
     ck_assert_ptr_null(strstr(token, login.login_token));
     for (char *digit = token; *digit != '\0'; digit++) {
         const char original = *digit;

@@ -274,19 +274,34 @@ static void remove_user(struct exchange *x, const struct user_request *r)
 
 /* ---- the authentication setting ---- */
 
-static void count_administrator(void *count, const struct user_info *facts)
+struct administrators {
+    uint64_t all, permanent;
+};
+
+static void count_administrator(void *context, const struct user_info *facts)
 {
-    if (auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
-        ++*(uint64_t *)count;
+    struct administrators *count = context;
+    const bool has_permanent_new_token = facts->is_rotating && facts->new_token_life.expires_ms == 0;
+
+    if (!auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
+        return;
+    count->all++;
+    if (facts->has_password || facts->token_life.expires_ms == 0 || has_permanent_new_token)
+        count->permanent++;
 }
 
+/* The store makes the first two checks too, but not for a dry run. */
 static bool may_enable_auth(struct exchange *x, const struct user_request *r)
 {
-    uint64_t administrators = 0;
+    struct administrators administrators = {};
 
     users_visit(x->api->users, count_administrator, &administrators);
-    if (administrators == 0) {
+    if (administrators.all == 0) {
         refuse_conflict(x, "%s", auth_outcome_text(AUTH_NO_ADMINISTRATOR));
+        return false;
+    }
+    if (administrators.permanent == 0 && !service_auth_status(x->api->node).is_on) {
+        refuse_outcome(x, r, AUTH_ADMINISTRATORS_EXPIRE);
         return false;
     }
     if (r->force)

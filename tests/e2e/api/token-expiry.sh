@@ -54,8 +54,10 @@ answers PUT 1 /db/k 201 -L -d v
 admin=none
 change add '{"name":"guest","rights":"admin","ttl":3600}'
 admin=$(text_of token)
-change checks '{"on":true}'
-equals "an expiring administrator is not enough" "409 administrators_expire" "$status $(header Raftd-Cause)"
+for route in 'checks?dry-run' checks; do
+    change "$route" '{"on":true}'
+    equals "an expiring administrator is not enough" "409 administrators_expire" "$status $(header Raftd-Cause)"
+done
 change add '{"name":"ann","rights":"admin","ttl":0}'
 admin=$(text_of token)
 lacks "a TTL of 0 gives no end" expires echo "$body"
