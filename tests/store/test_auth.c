@@ -859,10 +859,9 @@ START_TEST(a_backup_has_format_9_only_while_a_user_needs_it)
     DONE(AUTH_USER_REMOVE, "job");
     sign_out("web", 1);
     back_up(BACKUP_WITH_USERS);
-    check_backup(FORMAT_COMPRESSED, 1);
-    DONE(AUTH_USER_SET_PASSWORD, "web");
-    back_up(BACKUP_WITH_USERS);
     check_backup(FORMAT_USERS, 1);
+    ck_assert(auth_login_has_ended((struct auth_record[]){get(AUTH_USER, "web")}, 1));
+    ck_assert_int_eq(kv_store_scrub_auth(s, &(unsigned){0}), ERR_NOT_FOUND);
 }
 END_TEST
 

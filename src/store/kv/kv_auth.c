@@ -93,8 +93,9 @@ static enum err write_record(struct changing *c, const struct auth_key *key, str
         auth_count_record(&c->metadata->totals, &next);
     c->has_changed = true;
     auth_update_add(&c->applying->changes->auth, &next);
+    const struct record archived = auth_record_for_backup(&next);
     if (c->written.size <= AUTH_STEP_MAX_BYTES)
-        auth_step_append_record(&c->written, &next);
+        auth_step_append_record(&c->written, &archived);
     return table->write(table->context, &next);
 }
 

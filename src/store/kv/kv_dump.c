@@ -86,6 +86,13 @@ static enum err write_auth(void *context, const struct record *r)
     return write_full_piece(d);
 }
 
+static enum err write_auth_of_backup(void *context, const struct record *r)
+{
+    const struct record saved = auth_record_for_backup(r);
+
+    return write_auth(context, &saved);
+}
+
 /* Replaces *r, which is all zero at first, by the record that follows it: the keys, then the
  * leases. */
 static enum err next_record(struct kv_read_txn *t, struct record *r)
@@ -142,9 +149,10 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
 
 static enum err raise_format_for_user(void *metadata, const struct record *r)
 {
+    const struct record saved = auth_record_for_backup(r);
     struct metadata *m = metadata;
 
-    m->format = MAX(m->format, auth_record_format(r));
+    m->format = MAX(m->format, auth_record_format(&saved));
     return 0;
 }
 
@@ -188,7 +196,7 @@ static enum err dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *
     else /* a backup has plain values in every format */
         d.encoder.may_be_compressed = false;
     if (err == 0 && h->metadata.format >= FORMAT_USERS)
-        err = kv_auth_visit_all(t, write_auth, &d);
+        err = kv_auth_visit_all(t, kind == DUMP_OF_SNAPSHOT ? write_auth : write_auth_of_backup, &d);
     if (err == 0)
         err = write_records(&d, t);
     /* A store whose content does not match its hash is not given to other members. */

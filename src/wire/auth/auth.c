@@ -319,6 +319,8 @@ static bool has_extension(const struct auth_record *r)
     return r->token_life.ttl_ms != 0 || r->new_token_life.ttl_ms != 0 || r->ended_logins.size > 0;
 }
 
+#define USER_EXTENSION_SIZE (2 * (8 + 8) + 4) /* without the IDs of ended logins */
+
 /* The extension is absent unless it is needed, so other records are the same in all formats. */
 static void walk_user_extension(struct codec *c, struct auth_record *r)
 {
@@ -414,21 +416,37 @@ unsigned auth_record_format(const struct record *r)
     return FORMAT_USERS;
 }
 
+struct record auth_record_for_backup(const struct record *r)
+{
+    struct auth_record decoded;
+    struct record result = *r;
+
+    if (auth_record_decode(r->key, r->value, &decoded) != 0 || decoded.ended_logins.size == 0)
+        return result;
+    if (decoded.token_life.ttl_ms == 0 && decoded.new_token_life.ttl_ms == 0)
+        result.value.size -= USER_EXTENSION_SIZE + decoded.ended_logins.size;
+    return result;
+}
+
 uint64_t auth_record_bytes(const struct record *r)
 {
-    return AUTH_RECORD_OVERHEAD + r->key.size + r->value.size;
+    return AUTH_RECORD_OVERHEAD + r->key.size + auth_record_for_backup(r).value.size;
 }
 
 void auth_count_record(struct auth_totals *totals, const struct record *r)
 {
-    totals->bytes += auth_record_bytes(r);
-    totals->sum += content_record_hash(r);
+    const struct record counted = auth_record_for_backup(r);
+
+    totals->bytes += auth_record_bytes(&counted);
+    totals->sum += content_record_hash(&counted);
 }
 
 void auth_discount_record(struct auth_totals *totals, const struct record *r)
 {
-    totals->bytes -= auth_record_bytes(r);
-    totals->sum -= content_record_hash(r);
+    const struct record counted = auth_record_for_backup(r);
+
+    totals->bytes -= auth_record_bytes(&counted);
+    totals->sum -= content_record_hash(&counted);
 }
 
 bool auth_totals_equal(struct auth_totals a, struct auth_totals b)

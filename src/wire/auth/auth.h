@@ -116,7 +116,7 @@ static inline bool auth_token_has_expired(struct token_life life, uint64_t time_
     return life.expires_ms != 0 && time_ms >= life.expires_ms;
 }
 
-/* Each login has a random ID, which is neither of these two. */
+/* Each login has an ID, which is neither of these two. */
 #define AUTH_NO_LOGIN      UINT64_C(0)
 #define AUTH_ALL_LOGINS    UINT64_MAX
 #define AUTH_LOGIN_ID_SIZE 8u
@@ -183,6 +183,10 @@ enum err auth_record_decode(struct view key, struct view value, struct auth_reco
 enum err auth_key_decode(struct view key, struct auth_record *out); /* sets only kind and name */
 /* Returns the oldest format of a store or dump that may contain the record. */
 unsigned auth_record_format(const struct record *r);
+/* Returns the record as backups and the archive have it, and as the totals count it: without its
+ * ended logins, unless it needs their format anyway. A restored cluster accepts no earlier login,
+ * and a sign-out must not make backups unreadable for other programs. */
+struct record auth_record_for_backup(const struct record *r);
 
 /* Returns the number of bytes that a record counts towards AUTH_STATE_MAX_BYTES. */
 uint64_t auth_record_bytes(const struct record *r);
