@@ -19,6 +19,7 @@
 #include "store/kv/kv_store.h"
 #include "store/limits.h"
 #include "wire/auth/auth.h"
+#include "wire/content.h"
 #include "wire/reader.h"
 
 #define MARK_ENDING      ".extra"
@@ -203,6 +204,8 @@ bool backup_directory_is_current(const struct backup_directory *f, const struct 
     if (!has_same_users(&backup.metadata.auth, &store.metadata.auth))
         return false;
     /* Leases, renewals and members change the hash without a revision. */
+    if (store.hash - content_metadata_hash(&store.metadata) == backup.hash)
+        return true; /* no value is compressed */
     return kv_store_hash_as_backup(kv, f->cancel, &hash) == 0 && hash == backup.hash;
 }
 
