@@ -159,6 +159,7 @@ struct options {
      * etcd, `cluster` and `join` list peer addresses. */
     struct etcd_conventions etcd;
     const char *etcd_dir;             /* --data-dir */
+    const char *etcd_wal_dir;         /* --wal-dir */
     bool has_force_flag;              /* true if --force-new-cluster is set */
     const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
     const struct endpoint *endpoints; /* the addresses to listen on, instead of `port` */

@@ -118,9 +118,8 @@ struct undo_plan {
 /* The changes of the history up to some revision. */
 struct history_extent {
     uint64_t changes;
-    bool is_counted;   /* false if `changes` is only a lower bound */
-    uint64_t first_ms; /* the time of the first change; 0 if there is none */
-    uint64_t last_ms;  /* the time of the last change, or else that of the compact revision */
+    bool is_counted;            /* false if `changes` is only a lower bound */
+    uint64_t first_ms, last_ms; /* the times of the first and the last change; 0 if there is none */
 };
 
 /* A user name, client address or key, truncated to a fixed size. */

@@ -81,6 +81,7 @@ static const char *read_report(const json_t *object, struct archive_report *r)
     r->is_following = read_flag(object, "following", &wrong);
     r->newest = read_moment(object, "newest", &wrong);
     r->oldest_ms = read_time(object, "oldest_time", &wrong);
+    r->oldest_revision = read_number(object, "oldest_revision", &wrong);
     r->gaps = read_number(object, "gaps", &wrong);
     r->base_failures = read_number(object, "base_failures", &wrong);
     r->proven = read_moment(object, "proven", &wrong);
@@ -172,6 +173,7 @@ static json_t *archive_of(const struct service_archive *a)
     json_add_flag(object, "late", a->is_late);
     json_object_set_new(object, "newest", moment_of(r->newest));
     json_object_set_new(object, "oldest_time", time_of(r->oldest_ms));
+    json_add_number(object, "oldest_revision", r->oldest_revision);
     json_add_number(object, "gaps", r->gaps);
     json_add_number(object, "base_failures", r->base_failures);
     json_object_set_new(object, "proven", moment_of(r->proven));

@@ -26,14 +26,16 @@ static bool has_never_started(const struct service_member *m)
     return m->client[0] == '\0' && m->last_contact_ms < 0 && !m->is_from_etcd;
 }
 
-static const char *state_of(const struct service_member *m)
+static const char *state_of(const struct service_member *m, bool has_begun)
 {
     if (!m->active)
         return "unreachable";
+    if (!has_begun)
+        return "not_begun";
     return m->is_erasure_blocked ? "blocked" : "working";
 }
 
-static json_t *pending_members(struct node *node, uint64_t revision)
+static json_t *pending_members(struct node *node, uint64_t revision, bool has_begun)
 {
     struct service_cluster *c = xmalloc(sizeof *c);
     json_t *pending = json_array();
@@ -41,12 +43,12 @@ static json_t *pending_members(struct node *node, uint64_t revision)
     service_cluster(node, c);
     for (const struct service_member *m = c->members; m < c->members + c->count; m++)
         if (m->erased < revision && !has_never_started(m))
-            json_array_append_new(pending, json_pack("{s:s, s:s}", "name", m->name, "state", state_of(m)));
+            json_array_append_new(pending, json_pack("{s:s, s:s}", "name", m->name, "state", state_of(m, has_begun)));
     free(c);
     return pending;
 }
 
-static json_t *erasure_object(struct node *node, uint64_t revision, const struct history_extent *lost)
+static json_t *erasure_object(uint64_t revision, const struct history_extent *lost)
 {
     json_t *object = json_object();
 
@@ -55,7 +57,6 @@ static json_t *erasure_object(struct node *node, uint64_t revision, const struct
     json_add_flag(object, "counted", lost->is_counted);
     add_time(object, "first_time", lost->first_ms);
     add_time(object, "last_time", lost->last_ms);
-    json_object_set_new(object, "pending", pending_members(node, revision));
     return object;
 }
 
@@ -86,7 +87,11 @@ void api_erase_post(struct exchange *x)
     service_erase_plan(x->api->node, erasure.compact_revision, &lost, result);
     if (result->code == SERVICE_OK && !is_dry_run)
         service_write(x->api->node, &erasure, SERVICE_DEADLINE_MS, result);
-    if (result_is_ok(x, OPERATION_WRITE))
-        response_send_json(x->request, 200, erasure_object(x->api->node, erasure.compact_revision, &lost),
-                           &result->stamp);
+    if (!result_is_ok(x, OPERATION_WRITE))
+        return;
+
+    const bool has_begun = !is_dry_run || result->metadata.erased >= erasure.compact_revision;
+    json_t *object = erasure_object(erasure.compact_revision, &lost);
+    json_object_set_new(object, "pending", pending_members(x->api->node, erasure.compact_revision, has_begun));
+    response_send_json(x->request, 200, object, &result->stamp);
 }

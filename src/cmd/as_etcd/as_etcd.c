@@ -215,7 +215,6 @@ static enum err prepare_directory(struct as_etcd *e, struct options *o, struct w
 {
     const struct member_dir *dir = &e->survey.dir;
     const struct start_plan plan = start_survey_plan(&e->survey, o);
-    const char *wal_dir = flags_get(&e->flags, "wal-dir");
 
     if (dir->err != 0 || start_lacks_data(plan.action))
         return start_survey_explain(&e->survey, o, plan, why);
@@ -224,7 +223,7 @@ static enum err prepare_directory(struct as_etcd *e, struct options *o, struct w
     if (err == 0)
         err = auto_tls_generate(&e->auto_tls, o, why);
     if (err == 0)
-        err = etcd_takeover(&e->survey, o, wal_dir, why);
+        err = etcd_takeover(&e->survey, o, why);
     if (err == 0)
         err = member_dir_mark(dir, why);
     if (err == 0 && plan.forces)
@@ -241,7 +240,7 @@ static enum err check_etcd_files(struct as_etcd *e, struct options *o, struct wh
         return 0;
     if (!e->survey.member.has_identity)
         return 0;
-    return etcd_takeover(&e->survey, o, flags_get(&e->flags, "wal-dir"), why);
+    return etcd_takeover(&e->survey, o, why);
 }
 
 enum err as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)

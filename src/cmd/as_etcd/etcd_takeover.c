@@ -162,10 +162,10 @@ static enum err take_over(struct start_survey *s, struct options *o, struct etcd
     return 0;
 }
 
-enum err etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why)
+enum err etcd_takeover(struct start_survey *s, struct options *o, struct why *why)
 {
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
-    enum err err = etcd_dir_open(etcd, o->etcd_dir, wal_dir, why);
+    enum err err = etcd_dir_open(etcd, o->etcd_dir, o->etcd_wal_dir, why);
     /* The database's lock is shared, so it does not keep another raftd from removing the draft. */
     const int lock = o->check ? -1 : open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 

@@ -14,9 +14,9 @@
 /* Creates o->datadir at the first start, which may wait for other members until a signal ends it
  * with ERR_STOPPED. At later starts and with -check, verifies that etcd's files have not changed
  * since then. Does nothing if there are no such files, and never changes them. After success,
- * etcd's database stays locked until the process exits. `wal_dir` may be NULL.
+ * etcd's database stays locked until the process exits.
  *
  * Only a takeover changes options after parsing: etcd's log has the values of `peer` and `join`. */
-enum err etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why);
+enum err etcd_takeover(struct start_survey *s, struct options *o, struct why *why);
 
 #endif

@@ -263,6 +263,7 @@ static enum err translate_directory(struct as_etcd *e, struct options *o, struct
     if (strlen(e->etcd_dir) + sizeof MEMBER_DIR_DATA > PATH_MAX)
         return why_set(why, ERR_INVALID, "--data-dir is too long");
     o->etcd_dir = e->etcd_dir;
+    o->etcd_wal_dir = flags_get(&e->flags, "wal-dir");
     o->has_force_flag = flags_get(&e->flags, "force-new-cluster") != NULL;
     start_survey_read(&e->survey, o);
     o->datadir = e->survey.dir.datadir.text;

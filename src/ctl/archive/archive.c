@@ -125,6 +125,7 @@ static struct archive_metrics measure(const struct archiver *a, const struct per
     const struct period *newest = &periods->all[periods->count - 1];
     m.newest = newest->end;
     m.oldest_ms = periods->all[0].begin.time_ms;
+    m.oldest_revision = periods->all[0].begin.revision;
     m.base_ms = a->catalogue.entries[newest->last_base].name.last.time_ms;
     m.gaps = periods->count - 1;
     return m;

@@ -104,6 +104,7 @@ void bases_stop(struct bases *b);
 
 struct archive_metrics {
     struct archive_point newest; /* the newest moment that can be rebuilt; all zeros: none */
+    uint64_t oldest_revision;
     uint64_t oldest_ms, base_ms; /* the times of the oldest moment and the newest base backup */
     uint64_t gaps, base_failures;
     uint64_t uploads_waiting;

@@ -67,6 +67,7 @@ static char *encode_report(const struct reports *r, const struct news *news)
     json_object_set_new(report, "following", json_boolean(news->is_following));
     json_object_set_new(report, "newest", moment_of(m->newest));
     json_object_set_new(report, "oldest_time", time_of(m->oldest_ms));
+    json_object_set_new(report, "oldest_revision", json_integer((json_int_t)m->oldest_revision));
     json_object_set_new(report, "gaps", json_integer((json_int_t)m->gaps));
     json_object_set_new(report, "base_failures", json_integer((json_int_t)m->base_failures));
     json_object_set_new(report, "proven", moment_of(m->proven));

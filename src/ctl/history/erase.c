@@ -67,15 +67,7 @@ static json_t *poll_members(struct client *client)
 
 /* ---- the preview ---- */
 
-/* Timestamps have one form, in UTC, so they compare as text. */
-static bool may_have_values(const json_t *archive, const json_t *plan)
-{
-    if (!field_has_text(archive, "oldest_time") || !field_has_text(plan, "last_time"))
-        return true;
-    return strcmp(field_text(archive, "oldest_time"), field_text(plan, "last_time")) <= 0;
-}
-
-static json_t *find_older_archives(struct client *client, const json_t *plan)
+static json_t *find_older_archives(struct client *client, uint64_t revision)
 {
     json_auto_t *members = poll_members(client);
     json_auto_t *archives = status_merge_archives(members);
@@ -89,7 +81,7 @@ static json_t *find_older_archives(struct client *client, const json_t *plan)
                   field_text(member, "error"));
     }
     for (size_t i = 0; i < json_array_size(archives); i++)
-        if (may_have_values(json_array_get(archives, i), plan))
+        if ((uint64_t)field_number(json_array_get(archives, i), "oldest_revision") < revision)
             json_array_append(older, json_array_get(archives, i));
     return older;
 }
@@ -98,7 +90,8 @@ static void print_loss(const json_t *plan)
 {
     const long changes = field_number(plan, "changes");
 
-    printf("All values that were replaced or deleted up to revision %ld will be erased from every member.\n",
+    printf("All values that were replaced or deleted up to revision %ld will be erased from every member.\n"
+           "A value that was still current at that revision is kept.\n",
            field_number(plan, "revision"));
     if (changes == 0) {
         puts("The history has none of those changes any more, so no undo is lost.");
@@ -137,7 +130,7 @@ static size_t preview(struct ctl *ctl, uint64_t revision)
 {
     json_auto_t *plan = post_or_exit(&ctl->client, revision, "&dry-run");
     json_auto_t *backups = scheduled_find_older(ctl, revision);
-    json_auto_t *archives = find_older_archives(&ctl->client, plan);
+    json_auto_t *archives = find_older_archives(&ctl->client, revision);
 
     if (ctl->args.json) {
         json_object_set(plan, "older_backups", backups);
@@ -206,7 +199,7 @@ static const char *find_obstacle(const json_t *members, const char *name)
             if (strcmp(field_text(json_array_get(conditions, k), "code"), "erasure_blocked") == 0)
                 return field_text(json_array_get(conditions, k), "message");
     }
-    return "it cannot continue; its status has the cause";
+    return "it cannot continue; raftctl status shows the cause";
 }
 
 static void explain_pending(struct client *client, const json_t *pending)
@@ -233,7 +226,7 @@ int erase_up_to(struct ctl *ctl, uint64_t revision)
     json_auto_t *response = post_or_exit(&ctl->client, revision, "");
     json_auto_t *pending = await_members(&ctl->client, revision, response);
     if (ctl->args.json) {
-        json_auto_t *result = json_pack("{s:I, s:O}", "erased", (json_int_t)revision, "pending", pending);
+        json_auto_t *result = json_pack("{s:I, s:O}", "revision", (json_int_t)revision, "pending", pending);
 
         print_json(result);
     }

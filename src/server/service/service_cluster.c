@@ -130,6 +130,8 @@ static void fill_erasure(const struct shared *s, struct service_member *out)
         erasure_describe(s, &about);
     out->erased = about.erased;
     out->is_erasure_blocked = about.is_erasure_blocked;
+    if (out->needs_snapshot && s->snapshot.dump.failure != 0)
+        out->is_erasure_blocked = true;
 }
 
 void service_cluster(struct node *n, struct service_cluster *out)

@@ -311,7 +311,7 @@ struct archive_report {
     char location[ARCHIVE_LOCATION_MAX]; /* HOST:DIRECTORY; any UTF-8 */
     bool is_following;                   /* true if a running watch continues `newest` */
     struct archive_moment newest;        /* the newest moment that can be rebuilt */
-    uint64_t oldest_ms, gaps, base_failures;
+    uint64_t oldest_ms, oldest_revision, gaps, base_failures;
     struct archive_moment proven; /* the newest base backup that a proof has confirmed */
     uint64_t proof_ms;            /* when that proof ended */
     uint64_t disproved_revision;  /* of a base backup whose proof has failed, or 0 */

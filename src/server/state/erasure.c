@@ -39,9 +39,12 @@ raft_index erasure_log_limit(const struct shared *s)
 
 void erasure_enter(struct shared *s, enum erasure_stage stage)
 {
-    s->erasure.stage = stage;
-    s->erasure.retry_at = 0;
-    s->erasure.failure = (struct why){};
+    struct erasure *e = &s->erasure;
+
+    e->stage = stage;
+    e->retry_at = 0;
+    if (stage > e->failed_stage || stage == ERASURE_IDLE) /* a retry is no progress yet */
+        e->failure = (struct why){};
 }
 
 void erasure_fail(struct shared *s, raft_time now, raft_time took, enum erasure_stage stage, const struct why *why)
@@ -50,6 +53,7 @@ void erasure_fail(struct shared *s, raft_time now, raft_time took, enum erasure_
 
     if (strcmp(why->text, e->failure.text) != 0)
         log_warn("the erasure cannot continue: revision=%" PRIu64 " reason=\"%s\"", e->revision, why->text);
+    e->failed_stage = e->stage;
     e->stage = stage;
     e->retry_at = now + snapshot_retry_delay(took);
     e->failure = *why;
@@ -75,10 +79,18 @@ static struct why find_obstacle(const struct shared *s)
     return why;
 }
 
+/* Such a member may never learn of an erasure. */
+static bool cannot_apply(const struct shared *s)
+{
+    return integrity_is_quarantined(s) || s->space.retry_apply_at != 0 || s->space.retry_write_at != 0;
+}
+
 void erasure_describe(const struct shared *s, struct about *about)
 {
     about->erased = s->erasure.done;
-    about->is_erasure_blocked = erasure_is_pending(s) && find_obstacle(s).text[0] != '\0';
+    about->is_erasure_blocked = cannot_apply(s);
+    if (erasure_is_pending(s) && find_obstacle(s).text[0] != '\0')
+        about->is_erasure_blocked = true;
 }
 
 /* A member from which this leader has never heard may well have finished. */

@@ -45,9 +45,11 @@ struct erasure {
     /* An index at or after the COMMAND_ERASE. Log entries up to it, and snapshots before it, may
      * have the values. */
     raft_index index;
-    raft_time began_at; /* when the erasure began, or the last copy was closed */
+    raft_time began_at; /* when the erasure began, or when its last copy was closed */
     raft_time retry_at; /* the earliest time for the eraser's next step */
-    struct why failure; /* why the last step has failed, with the remedy; empty if it has not */
+    /* Why a stage has failed, with the remedy. It is empty once that stage has succeeded. */
+    struct why failure;
+    enum erasure_stage failed_stage;
 
     /* True from when the eraser begins a copy until it has closed it. No snapshot can be loaded
      * meanwhile, and the log keeps the entries after `copied`. */

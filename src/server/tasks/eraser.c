@@ -125,7 +125,6 @@ static void eraser_take(struct shared *s, raft_time now, void *job)
     if (j->step == ERASER_BEGIN)
         begin(s, now);
     if (j->step == ERASER_COPY) {
-        erasure_enter(s, ERASURE_COPY);
         e->has_copy = true;
         e->copied = s->store.published;
     }
@@ -154,11 +153,14 @@ static bool is_old_snapshot(const char *path, raft_index index)
 
 /* The snapshotter and the applier remove these files. A new snapshot is renamed when it is
  * complete, so its first name is checked first. */
-static bool has_old_snapshot(const struct eraser_job *j)
+static enum err check_snapshots(struct eraser_job *j)
 {
-    if (is_old_snapshot(j->c.dump_fresh_path, j->index))
-        return true;
-    return is_old_snapshot(j->c.dump_path, j->index) || is_old_snapshot(j->c.incoming_path, j->index);
+    const char *const paths[] = {j->c.dump_fresh_path, j->c.dump_path, j->c.incoming_path};
+
+    for (unsigned i = 0; i < countof(paths); i++)
+        if (is_old_snapshot(paths[i], j->index))
+            return why_set(&j->why, ERR_AGAIN, "%.200s is an old snapshot; if it stays, restart the member", paths[i]);
+    return 0;
 }
 
 /* raftd never removes these copies, because an operator may need them. */
@@ -167,10 +169,9 @@ static enum err check_kept_copies(const struct options *o, struct why *why)
     const struct {
         const char *top, *directory, *pattern;
     } places[] = {
-        {o->datadir, "", "recover-*"},
-        {o->etcd_dir, "", "raftd-data.old-*"},
-        {o->etcd_dir, "/member/snap", "*db"},
-        {o->etcd_dir, "/member/wal", "*.wal*"},
+        {o->datadir, "", "recover-*"},         {o->etcd_dir, "", "raftd-data.old-*"},
+        {o->etcd_dir, "/member/snap", "*db*"}, {o->etcd_dir, "/member/wal", "*.wal*"},
+        {o->etcd_wal_dir, "", "*.wal*"},
     };
 
     for (unsigned i = 0; i < countof(places); i++) {
@@ -190,9 +191,10 @@ static enum err check_kept_copies(const struct options *o, struct why *why)
 
 static enum err finish(struct eraser_job *j)
 {
-    if (has_old_snapshot(j))
-        return ERR_AGAIN;
-    enum err err = check_kept_copies(j->c.options, &j->why);
+    enum err err = check_snapshots(j);
+
+    if (err == 0)
+        err = check_kept_copies(j->c.options, &j->why);
     if (err != 0)
         return err;
     FAILPOINT("erasure-finishing");
@@ -289,7 +291,7 @@ static void eraser_failed(struct shared *s, raft_time now, const struct eraser_j
         e->has_copy = false;
     if (j->step == ERASER_COPY && j->err == ERR_CORRUPT)
         integrity_quarantine(s, "corruption was found while the store was copied");
-    if (j->err == ERR_AGAIN || j->err == ERR_STOPPED)
+    if (j->err == ERR_STOPPED || (j->err == ERR_AGAIN && now < e->began_at + ERASER_SNAPSHOT_WAIT_MS))
         e->retry_at = now + ERASER_POLL_MS;
     else
         erasure_fail(s, now, now - j->began_at, j->step == ERASER_FOLLOW ? ERASURE_COPY : e->stage, &j->why);

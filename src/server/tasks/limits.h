@@ -262,6 +262,8 @@ constexpr uint64_t ERASER_LAST_ROUND_MS = 50;
 /* How long a leader keeps the log for responding peers that lack the erasure's entry. Afterwards
  * they need a snapshot. */
 constexpr uint64_t ERASER_PEER_WAIT_MS = 10000;
+/* How long the eraser waits for an old snapshot file to be removed, before it reports the file. */
+constexpr uint64_t ERASER_SNAPSHOT_WAIT_MS = 60000;
 /* Interval at which the eraser checks for those peers, and for old snapshot files. */
 constexpr uint64_t ERASER_POLL_MS = 50;
 

@@ -62,6 +62,7 @@ gives 0 "undo 19 changes.*backup raftd-.*dump on kv.*archive .*$archive" compact
 equals "each backup is listed once" "" "$(grep backup <<<"$said" | sort | uniq -d)"
 gives 3 'nothing was changed' compact "$revision" -erase </dev/null
 check "a preview erases nothing" has_marker node.1
+gives 0 '"state":"not_begun"' compact "$revision" -erase -dry-run -json
 
 term=$(term_of 1)
 start_writer during 1 2 3
@@ -72,6 +73,10 @@ marker=$(text_noise 32 first)
 prints_nothing "nor an earlier one" files_with_marker node.[123]
 eventually "writes continue" 10 more_acked_than "$(acked)"
 stop_writers
+end_archiver TERM
+rm -r "$archive"
+start_archiver
+eventually "a new archive is not listed" 20 says '"older_archives":\[\]' compact "$revision" -erase -dry-run -json
 end_archiver TERM
 every_acked_is_found_everywhere
 equals "the leader has stayed" "$term" "$(term_of 1)"
@@ -115,6 +120,15 @@ gives 4 'kv2: .*recover-20270101T000000Z is an old copy of the data; delete it' 
 rmdir node.2/recover-20270101T000000Z
 gives 0 'erased from' compact "$revision" -erase -yes
 
+# ---- a step that fails every time ----
+
+leak failing
+mkdir -p node.3/kv.next/other
+gives 4 'kv3: .*the store cannot be copied' compact "$revision" -erase -yes -timeout 2s
+equals "the cause is logged once" 1 "$(grep -c 'the store cannot be copied' node.3.log)"
+rmdir node.3/kv.next/other
+gives 0 'erased from' compact "$revision" -erase -yes
+
 # ---- kill -9 in the middle ----
 
 has_begun() { # N
@@ -156,11 +170,19 @@ sys.stdout.buffer.write(struct.pack("60sI", b"failpoint:" + name.encode(), int(p
 fi
 every_acked_is_found_everywhere
 eventually "the stores agree" 10 three_stores_agree
-for n in 1 2 3; do stop $n; done
 
-# ---- one member, whose disk is nearly full ----
+# ---- full disks ----
 
 if may_mount; then
+    small_disk "$dir/node.6" 100
+    start 6 -name kv6 -join "$(at 1)"
+    eventually "a member on a small disk is ready" 10 ready 6
+    fill_disk 6
+    put_many "$(leader)" more 1 50 large >/dev/null
+    leak unapplied
+    gives 4 'kv6: ' compact "$revision" -erase -yes -timeout 2s
+    for n in 1 2 3 6; do stop $n; done
+
     RAFTCTL_SERVERS=$(at 5)
     small_disk "$dir/node.5" 200
     start 5

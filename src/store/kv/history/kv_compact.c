@@ -229,7 +229,7 @@ enum err kv_history_measure(struct kv_read_txn *t, struct budget *budget, raft_i
     struct history_row oldest;
     enum err err = kv_history_describe(t, last, &newest);
 
-    *out = (struct history_extent){.is_counted = true, .last_ms = m->compact_time_ms};
+    *out = (struct history_extent){.is_counted = true};
     if (err != 0)
         return err == ERR_NOT_FOUND ? 0 : err;
     err = kv_compact_find_revision(&kv_read_txn_tables(t, NULL)->rows, m->first, &oldest);
