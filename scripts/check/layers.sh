@@ -21,23 +21,23 @@ net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
 etcd_files: base/* wire/* store/disk/dump_file.h store/disk/file.h store/disk/mapped_file.h
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service_types.h server/service/condition.h server/service/service_events.h
-server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_range.h store/kv/history/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h server/task.h server/event.h server/state/*
+server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_range.h store/kv/history/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h store/datadir.h store/kv/kv_copy.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* etcd_files/export.h etcd_files/import.h net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/kv/history/kv_catch_up.h store/kv/history/kv_pages.h store/kv/kv_overlay.h store/kv/kv_range.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_auth.h server/service/service_json.h
-server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/kv_observer.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
+server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/kv_observer.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/log_apply.h server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 auth:   base/* wire/* net/certificate.h front/loop.h front/pool.h
 api_common: base/* wire/* '"$of_auth"' net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_events.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_auth $of_front"'
 etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_auth $of_front"'
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* etcd_files/* net/dev_channel.h net/own_addresses.h net/resolver.h net/secret.h net/self_signed.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/passwords.h auth/users.h api/api.h etcd/etcd.h server/node.h server/start.h server/log_apply.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h server/join/takeover_report.h
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* etcd_files/* net/dev_channel.h net/own_addresses.h net/resolver.h net/secret.h net/self_signed.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/passwords.h auth/users.h api/api.h etcd/etcd.h server/node.h server/start.h server/tasks/log_apply.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h server/join/takeover_report.h
 dev:    base/* raft/input.h wire/limits.h wire/recording.h store/disk/file.h net/dev_channel.h net/http_call.h net/socket.h api/page_file.h server/replay.h cmd/options/options.h cmd/subcommand.h
 ctl:    */limits.h base/* etcd_files/import.h etcd_files/sorter.h store/disk/dump_file.h store/disk/file.h wire/auth/auth_step.h wire/auth/auth_update.h wire/base64.h wire/changes.h wire/command.h wire/dump.h wire/history_filter.h wire/key.h wire/lock_key.h wire/jsonl/json_line.h wire/jsonl/jsonl.h wire/reader.h wire/record.h wire/revision_times.h wire/members.h wire/metadata.h wire/sizes.h wire/auth/auth.h wire/auth/permission.h
 '
 
 # The shared directories of src/ctl, from the top down. Each may include those after it. Any other
 # directory has subcommands, and may include these, but no other subcommands.
-ctl_shared='key_sets process rebuild archive_files args client io'
+ctl_shared='key_sets process members rebuild archive_files args client io'
 
 # header outside libc: the only files that may include it.
 outside='

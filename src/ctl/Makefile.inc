@@ -72,7 +72,6 @@ raftctl_SOURCES = \
 	src/ctl/backup/period_print.h \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/scheduled.c \
-	src/ctl/backup/scheduled.h \
 	src/ctl/backup/trailer.c \
 	src/ctl/backup/trailer.h \
 	src/ctl/backup/verify.c \
@@ -92,8 +91,6 @@ raftctl_SOURCES = \
 	src/ctl/client/token.h \
 	src/ctl/cluster/can_stop.c \
 	src/ctl/cluster/info.c \
-	src/ctl/cluster/member_poll.c \
-	src/ctl/cluster/member_poll.h \
 	src/ctl/cluster/members.c \
 	src/ctl/cluster/mesh.c \
 	src/ctl/cluster/mesh.h \
@@ -246,6 +243,12 @@ raftctl_SOURCES = \
 	src/ctl/keys/prefix.c \
 	src/ctl/keys/ttl.c \
 	src/ctl/limits.h \
+	src/ctl/members/archive_reports.c \
+	src/ctl/members/archive_reports.h \
+	src/ctl/members/backup_search.c \
+	src/ctl/members/backup_search.h \
+	src/ctl/members/member_poll.c \
+	src/ctl/members/member_poll.h \
 	src/ctl/process/follow.c \
 	src/ctl/process/follow.h \
 	src/ctl/process/job.c \

@@ -17,8 +17,6 @@ libserver_a_SOURCES = \
 	src/server/join/takeover_report.c \
 	src/server/join/takeover_report.h \
 	src/server/limits.h \
-	src/server/log_apply.c \
-	src/server/log_apply.h \
 	src/server/node.c \
 	src/server/node.h \
 	src/server/receiver.c \
@@ -164,6 +162,8 @@ libserver_a_SOURCES = \
 	src/server/tasks/housekeeping.c \
 	src/server/tasks/housekeeping.h \
 	src/server/tasks/limits.h \
+	src/server/tasks/log_apply.c \
+	src/server/tasks/log_apply.h \
 	src/server/tasks/meter.c \
 	src/server/tasks/recorder.c \
 	src/server/tasks/recorder.h \

@@ -78,7 +78,7 @@ SIM_TASKS = \
 	src/server/state/request.c src/server/state/format_upgrade.c src/server/state/envelopes.c \
 	src/server/state/countdowns.c src/server/state/change_lists.c src/server/tasks/expirer.c \
 	src/server/state/elapsed.c src/server/state/revision_bump.c src/server/state/request_times.c \
-	src/server/state/commit_pace.c src/server/tasks/commit_policy.c src/server/log_apply.c src/server/state/availability.c \
+	src/server/state/commit_pace.c src/server/tasks/commit_policy.c src/server/tasks/log_apply.c src/server/state/availability.c \
 	src/server/state/conditions.c src/server/state/seeds.c src/server/state/stall.c src/server/state/surveys.c \
 	src/server/state/successor.c src/server/state/timeline.c src/server/state/split_brain.c \
 	src/server/state/join_policy.c src/server/state/bootstrap.c \

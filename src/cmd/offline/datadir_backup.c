@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 
 #include "cmd/limits.h"
-#include "server/log_apply.h"
+#include "server/tasks/log_apply.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
 #include "store/kv/kv_store.h"

@@ -9,7 +9,6 @@
 #include "ctl/args/consent.h"
 #include "ctl/backup/from_archive.h"
 #include "ctl/backup/member_progress.h"
-#include "ctl/backup/scheduled.h"
 #include "ctl/backup/trailer.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -18,6 +17,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "ctl/members/backup_search.h"
 #include "ctl/rebuild/draft.h"
 
 struct download {
@@ -106,7 +106,7 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
     struct http_request get = begin_download(&download, ctl, target);
 
     http_set_path(&get, "/backups/%s", field_text(backup, "name"));
-    client_request_member(&ctl->client, scheduled_server(backup), &get);
+    client_request_member(&ctl->client, backup_search_server(backup), &get);
     http_request_clear(&get);
     if (end_download(&download, ctl, target)) {
         warn_of_missing_users(ctl, target);
@@ -135,7 +135,7 @@ static void print_fetched(const struct ctl *ctl, const json_t *backup, FILE *out
 static int save_scheduled(struct ctl *ctl, const char *target)
 {
     bool is_partial = false;
-    json_auto_t *backups = scheduled_find(ctl, &is_partial);
+    json_auto_t *backups = backup_search_all(ctl, &is_partial);
 
     if (json_array_size(backups) == 0) {
         warnx("the members have no such backup: raftctl backup -list shows the available backups");

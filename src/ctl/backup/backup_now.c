@@ -11,12 +11,12 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ctl/args/consent.h"
-#include "ctl/backup/scheduled.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "ctl/members/backup_search.h"
 
 enum result {
     RESULT_PENDING,
@@ -62,7 +62,7 @@ static json_t *ask(const struct round *r, struct member_request *m, const struct
     if (field_number(body, "cluster") == r->cluster && strcmp(field_text(body, "member"), m->name) == 0)
         return json_incref(body);
     http_fail(response, CONTACT_NOT_SENT, "another server responds at its address");
-    m->server = scheduled_server(m->listed);
+    m->server = backup_search_server(m->listed);
     return NULL;
 }
 
@@ -168,7 +168,7 @@ static void add_members(struct round *r, const json_t *members)
 
         if (field_has_text(listed, "client"))
             r->members[r->count++] = (struct member_request){
-                .name = field_text(listed, "name"), .listed = listed, .server = scheduled_server(listed)};
+                .name = field_text(listed, "name"), .listed = listed, .server = backup_search_server(listed)};
     }
 }
 

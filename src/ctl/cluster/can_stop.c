@@ -16,7 +16,6 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ctl/client/fields.h"
-#include "ctl/cluster/member_poll.h"
 #include "ctl/cluster/mesh.h"
 #include "ctl/cluster/status_advice.h"
 #include "ctl/ctl.h"
@@ -24,6 +23,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "ctl/members/member_poll.h"
 #include "wire/members.h"
 
 enum verdict {
@@ -237,7 +237,7 @@ static const char *find_impediment(json_t *voter)
         return "has a store that differs from the leader's";
     /* That link may lead to the member to stop. check_links tries those that matter. */
     json_object_del(voter, "link_broken");
-    return member_poll_find_impediment(voter);
+    return status_find_impediment(voter);
 }
 
 static bool check_able(struct check *c, json_t *voter)

@@ -4,13 +4,13 @@
 #include <sys/param.h>
 
 #include "ctl/client/fields.h"
-#include "ctl/cluster/member_poll.h"
 #include "ctl/cluster/status_advice.h"
 #include "ctl/cluster/status_table.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "ctl/members/member_poll.h"
 
 /* Any key will do for a read that is expected to fail. */
 #define ANY_KEY_PATH "/db/%00"
@@ -191,7 +191,7 @@ static struct votes count_votes(const struct status_poll *poll)
             continue;
         }
         responding++;
-        if (member_poll_find_impediment(member) != NULL) {
+        if (status_find_impediment(member) != NULL) {
             impeded_count++;
             impeded = member;
         }
@@ -274,7 +274,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sta
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
     if (votes.impeded != NULL)
         bytes_printf(verdict, "; %s %s, and does not count towards fault tolerance", field_text(votes.impeded, "name"),
-                     member_poll_find_impediment(votes.impeded));
+                     status_find_impediment(votes.impeded));
     return true;
 }
 

@@ -16,6 +16,17 @@ bool status_has_condition(const json_t *member, const char *code)
     return false;
 }
 
+const char *status_find_impediment(const json_t *member)
+{
+    if (field_is_true(member, "full"))
+        return "waits for space";
+    if (field_is_true(member, "needs_snapshot"))
+        return "needs a snapshot";
+    if (field_is_true(member, "link_broken"))
+        return "lacks a link to another voter";
+    return status_has_condition(member, "stalled") ? "is stalled" : NULL;
+}
+
 static bool any_has_condition(const json_t *members, const char *code)
 {
     for (size_t i = 0; i < json_array_size(members); i++)

@@ -8,6 +8,8 @@
 #include "base/bytes.h"
 
 bool status_has_condition(const json_t *member, const char *code);
+/* Returns why a member that responds adds no fault tolerance, or NULL if it does. */
+const char *status_find_impediment(const json_t *member);
 /* Appends to `verdict` why writes are impossible, for the case that none of the servers that
  * responded has joined a cluster. `joining` is the array of those servers. */
 void status_advise_on_joining(struct bytes *verdict, const json_t *joining);

@@ -5,8 +5,6 @@
 
 #include <jansson.h>
 
-/* Returns a new array with the best report of each archiver. */
-json_t *status_merge_archives(const json_t *members);
 void status_print_archives(const json_t *members);
 
 #endif

@@ -9,15 +9,15 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ctl/args/consent.h"
-#include "ctl/backup/scheduled.h"
 #include "ctl/client/fields.h"
-#include "ctl/cluster/member_poll.h"
-#include "ctl/cluster/status_archive.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "ctl/members/archive_reports.h"
+#include "ctl/members/backup_search.h"
+#include "ctl/members/member_poll.h"
 
 #define MANUAL "see raftd-history(7), ERASING A LEAKED VALUE"
 
@@ -70,7 +70,7 @@ static json_t *poll_members(struct client *client)
 static json_t *find_older_archives(struct client *client, uint64_t revision)
 {
     json_auto_t *members = poll_members(client);
-    json_auto_t *archives = status_merge_archives(members);
+    json_auto_t *archives = archive_reports_merge(members);
     json_t *older = json_array();
 
     for (size_t i = 0; i < json_array_size(members); i++) {
@@ -129,7 +129,7 @@ static void print_copies(const json_t *backups, const json_t *archives)
 static size_t preview(struct ctl *ctl, uint64_t revision)
 {
     json_auto_t *plan = post_or_exit(&ctl->client, revision, "&dry-run");
-    json_auto_t *backups = scheduled_find_older(ctl, revision);
+    json_auto_t *backups = backup_search_older(ctl, revision);
     json_auto_t *archives = find_older_archives(&ctl->client, revision);
 
     if (ctl->args.json) {

@@ -1,7 +1,6 @@
-#include "ctl/cluster/member_poll.h"
+#include "ctl/members/member_poll.h"
 
 #include "ctl/client/fields.h"
-#include "ctl/cluster/status_advice.h"
 
 struct member_address member_poll_address(const json_t *member)
 {
@@ -58,15 +57,4 @@ bool member_poll_is_from_leader(const json_t *cluster)
             return true;
     }
     return false;
-}
-
-const char *member_poll_find_impediment(const json_t *member)
-{
-    if (field_is_true(member, "full"))
-        return "waits for space";
-    if (field_is_true(member, "needs_snapshot"))
-        return "needs a snapshot";
-    if (field_is_true(member, "link_broken"))
-        return "lacks a link to another voter";
-    return status_has_condition(member, "stalled") ? "is stalled" : NULL;
 }

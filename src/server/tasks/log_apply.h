@@ -1,7 +1,7 @@
 /* log_apply.h -- applies log entries to a store without the applier: at startup, for raftd
  * recover and raftd convert, and for the copy of a store. */
-#ifndef SERVER_LOG_APPLY_H
-#define SERVER_LOG_APPLY_H
+#ifndef SERVER_TASKS_LOG_APPLY_H
+#define SERVER_TASKS_LOG_APPLY_H
 
 #include "base/err.h"
 #include "store/kv/kv_store.h"

@@ -1,4 +1,4 @@
-#include "server/log_apply.h"
+#include "server/tasks/log_apply.h"
 
 #include "server/limits.h"
 #include "store/kv/kv_copy.h"

@@ -1,7 +1,7 @@
 /* member_poll.h -- asks single members about themselves, at the addresses that the cluster lists.
- * Members are JSON objects, as described in status_table.h. */
-#ifndef CTL_CLUSTER_MEMBER_POLL_H
-#define CTL_CLUSTER_MEMBER_POLL_H
+ * Members are JSON objects, as described in cluster/status_table.h. */
+#ifndef CTL_MEMBERS_MEMBER_POLL_H
+#define CTL_MEMBERS_MEMBER_POLL_H
 
 #include <jansson.h>
 #include <stdint.h>
@@ -20,7 +20,5 @@ json_t *member_poll_ask(struct client *client, const json_t *member, const char 
 void member_poll_add_status(struct client *client, const json_t *members, json_t *member);
 /* Returns whether this response to GET /cluster is the leader's. */
 bool member_poll_is_from_leader(const json_t *cluster);
-/* Returns why a member that responds adds no fault tolerance, or NULL if it does. */
-const char *member_poll_find_impediment(const json_t *member);
 
 #endif

@@ -1,6 +1,6 @@
-/* scheduled.h -- finds the scheduled backups that the members have made. */
-#ifndef CTL_BACKUP_SCHEDULED_H
-#define CTL_BACKUP_SCHEDULED_H
+/* backup_search.h -- finds the scheduled backups that the members have made. */
+#ifndef CTL_MEMBERS_BACKUP_SEARCH_H
+#define CTL_MEMBERS_BACKUP_SEARCH_H
 
 #include <jansson.h>
 
@@ -11,10 +11,12 @@
  * to reach a member that has the backup. If members share a backup directory, a file may appear
  * once for each of them. If a member does not list all its backups, it warns and sets *is_partial.
  * It exits if no member responds. */
-json_t *scheduled_find(struct ctl *ctl, bool *is_partial);
+json_t *backup_search_all(struct ctl *ctl, bool *is_partial);
 /* Returns the backups of revisions below `revision` in the same form, each once. It only warns of
  * gaps. */
-json_t *scheduled_find_older(struct ctl *ctl, uint64_t revision);
-struct member_address scheduled_server(const json_t *backup);
+json_t *backup_search_older(struct ctl *ctl, uint64_t revision);
+/* Returns whether element `i` of such an array is the same file as the one before it. */
+bool backup_search_repeats(const json_t *backups, size_t i);
+struct member_address backup_search_server(const json_t *backup);
 
 #endif
