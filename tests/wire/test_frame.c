@@ -201,8 +201,9 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
 
     bytes_init(&b, FRAME_GREETING_MAX);
     about_encode(&a, &b);
+    const size_t of_release_0_9 = b.size - 9; /* without the fields of an erasure */
     for (size_t size = 0; size < b.size; size++)
-        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), ERR_MALFORMED);
+        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), size == of_release_0_9 ? 0 : ERR_MALFORMED);
     bytes_append(&b, "of a later version", 18);
     ck_assert_int_eq(about_decode(bytes_view(&b), &back), 0);
     ck_assert_str_eq(back.version, "1.2?");
@@ -212,6 +213,8 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
 
     a.options[ABOUT_MAX_DB_SIZE] = UINT64_C(1) << 40;
     a.keeps_peer = true;
+    a.erased = 7;
+    a.is_erasure_blocked = true;
     strcpy(a.full_name, "a/b");
     bytes_reset(&b);
     about_encode(&a, &b);
@@ -220,6 +223,8 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
     ck_assert_mem_eq(back.options, a.options, sizeof a.options);
     ck_assert(back.keeps_peer);
     ck_assert_uint_eq(back.quotas, 5);
+    ck_assert_uint_eq(back.erased, 7);
+    ck_assert(back.is_erasure_blocked);
     ck_assert_str_eq(back.full_name, "a/b");
     bytes_clear(&b);
 }
