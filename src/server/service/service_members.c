@@ -20,6 +20,7 @@
 #include "server/state/peers.h"
 #include "server/state/reconfig.h"
 #include "server/state/successor.h"
+#include "store/kv/kv_store.h"
 
 /* ---- leadership ---- */
 
@@ -510,6 +511,33 @@ static void forward_to_successor(struct attempt *a, struct service_reconfig *c, 
     a->s->leader.forwarded_changes--;
 }
 
+/* Returns the index up to which the log has values that the history has discarded, or 0. */
+static raft_index last_compacted_entry(const struct shared *s)
+{
+    const raft_index first = s->store.metadata.first;
+
+    if (!raft_is_leader(s->raft) || integrity_is_quarantined(s) || first <= raft_status(s->raft).first + 1)
+        return 0;
+    return MIN(first - 1, erasure_log_limit(s));
+}
+
+/* A new member would receive those values if it could start from the log instead of a snapshot. */
+static void drop_compacted_entries(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool has_any = last_compacted_entry(s) != 0;
+    raft_index synced = 0;
+
+    node_unlock_unchanged(n, &s);
+    if (!has_any || kv_store_sync(n->kv, &synced) != 0)
+        return;
+    s = node_lock(n);
+    const raft_index last = MIN(last_compacted_entry(s), MIN(synced, raft_applied_index(s->raft)));
+    if (last != 0)
+        raft_compact(s->raft, last, 0);
+    node_unlock(n, &s);
+}
+
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r)
 {
     struct attempt *a = xcalloc(1, sizeof *a);
@@ -525,6 +553,8 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     a->n = n;
     service_await_own_term(n, a->until);
     a->lacks_secret = lacks_secret(n);
+    if (c->kind == RECONFIG_ADD && !c->dry_run)
+        drop_compacted_entries(n);
     a->s = node_lock(n);
     a->secret = a->s->self.secret;
     *r = (struct service_result){.code = SERVICE_OK};

@@ -90,9 +90,14 @@ eventually "the stores agree" 10 three_stores_agree
 
 # ---- a new member ----
 
+leak compacted
+gives 0 'history begins' compact "$(ctl -json put later last | tr -dc 0-9)" -yes
+check "a mere compaction leaves the value" has_marker "node.$(leader)"
 start 4 -name kv4 -join "$(at 1)"
 eventually "a new member is ready" 10 ready 4
-check "it does not receive the value" is_clean 4
+check "it does not receive that value" is_clean 4
+marker=$(text_noise 32 second)
+check "nor an erased one" is_clean 4
 check "it leaves" ctl members remove kv4 -yes >/dev/null
 eventually "and ends" 10 ended 4
 
