@@ -101,7 +101,8 @@ static const struct route metrics_list[] = {
 static const struct route raftd_list[] = {
     {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
         {ON_READ, api_kv_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_GET, .parameters = "stale, at, wait"},
-        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl"},
+        {ON_POST, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl, increment"},
+        {ON_PUT, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl"},
         {ON_PATCH, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_RENEW},
         {ON_DELETE, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_DELETE}}},
     /* PUT only gets here to be told that the key is missing. */

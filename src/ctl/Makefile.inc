@@ -239,6 +239,7 @@ raftctl_SOURCES = \
 	src/ctl/key_sets/undo_offer.h \
 	src/ctl/keys/copy.c \
 	src/ctl/keys/du.c \
+	src/ctl/keys/increment.c \
 	src/ctl/keys/keys.c \
 	src/ctl/keys/prefix.c \
 	src/ctl/keys/ttl.c \

@@ -24,6 +24,7 @@ int run_get(struct ctl *ctl);           /* keys.c */
 int run_get_prefix(struct ctl *ctl);    /* prefix.c */
 int run_del_prefix(struct ctl *ctl);    /* prefix.c */
 int run_put(struct ctl *ctl);           /* keys.c */
+int run_increment(struct ctl *ctl);     /* increment.c */
 int run_del(struct ctl *ctl);           /* keys.c */
 int run_cp(struct ctl *ctl);            /* copy.c */
 int run_mv(struct ctl *ctl);            /* copy.c */

@@ -187,6 +187,7 @@ static void record_command(struct audit_changes *a, const struct entry *e, enum 
     /* record_change has recorded each key and lease that these have changed. */
     case COMMAND_SET:
     case COMMAND_SET_TTL:
+    case COMMAND_INCREMENT:
     case COMMAND_SET_MANY:
     case COMMAND_DELETE:
     case COMMAND_TXN:

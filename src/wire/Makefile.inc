@@ -33,6 +33,8 @@ libwire_a_SOURCES = \
 	src/wire/content.h \
 	src/wire/cost.c \
 	src/wire/cost.h \
+	src/wire/counter.c \
+	src/wire/counter.h \
 	src/wire/dump.c \
 	src/wire/dump.h \
 	src/wire/entry.c \

@@ -37,7 +37,15 @@ enum {
     PREVIOUS_SIZE,
     NUMBERS
 };
-enum { HAD_TTL = 1, IS_LEASE = 2, KEEPS_REVISION = 4, HAS_PREVIOUS = 8, LACKS_PREVIOUS = 16, KIND_FACTOR = 32 };
+enum {
+    HAD_TTL = 1,
+    IS_LEASE = 2,
+    KEEPS_REVISION = 4,
+    HAS_PREVIOUS = 8,
+    LACKS_PREVIOUS = 16,
+    KEEPS_DEADLINE = 32,
+    KIND_FACTOR = 64
+};
 
 #define ORIGIN_AND_GRANT_MAX (6 * VARINT_MAX + 3 * ORIGIN_TEXT_MAX)
 
@@ -164,6 +172,7 @@ static unsigned kind_and_flags(const struct key_change *change)
     unsigned number = KIND_FACTOR * change->kind;
 
     number |= change->had_ttl ? HAD_TTL : 0;
+    number |= change->keeps_deadline ? KEEPS_DEADLINE : 0;
     number |= change->record.is_lease ? IS_LEASE : 0;
     number |= change->keeps_revision ? KEEPS_REVISION : 0;
     number |= record_exists(&change->previous) ? HAS_PREVIOUS : 0;
@@ -310,6 +319,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
     out->grant = n[LEASE] != 0 ? take_grant(&p) : (struct lease_grant){};
     out->kind = (enum key_event)(n[KIND_AND_FLAGS] / KIND_FACTOR);
     out->had_ttl = (n[KIND_AND_FLAGS] & HAD_TTL) != 0;
+    out->keeps_deadline = (n[KIND_AND_FLAGS] & KEEPS_DEADLINE) != 0;
     out->keeps_revision = (n[KIND_AND_FLAGS] & KEEPS_REVISION) != 0;
     out->value_at = n[VALUE_AT];
     out->number = n[NUMBER];

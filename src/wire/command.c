@@ -105,6 +105,7 @@ static unsigned special_format(struct view payload)
     case COMMAND_FORMAT:
         return c.format > FORMAT_ATTRIBUTES ? (unsigned)c.format : 0;
     case COMMAND_ERASE:
+    case COMMAND_INCREMENT:
         return FORMAT_COMPRESSED;
     case COMMAND_BUMP:
         return FORMAT_USERS;
@@ -169,7 +170,7 @@ raft_index command_bump_of(const struct entry *e)
 
 static bool has_key(enum command_op op)
 {
-    if (op == COMMAND_RENEW || op == COMMAND_RENEW_LEASE)
+    if (op == COMMAND_RENEW || op == COMMAND_RENEW_LEASE || op == COMMAND_INCREMENT)
         return true;
     return op == COMMAND_SET || op == COMMAND_DELETE || op == COMMAND_SET_TTL;
 }
@@ -210,7 +211,7 @@ static uint64_t *amount_of(struct command *c)
 {
     if (c->op == COMMAND_RESTORE_PART || c->op == COMMAND_RESTORE_END)
         return &c->records;
-    if (c->op == COMMAND_SET_TTL)
+    if (c->op == COMMAND_SET_TTL || c->op == COMMAND_INCREMENT)
         return &c->ttl_ms;
     return NULL;
 }
@@ -277,6 +278,8 @@ static void walk_command(struct codec *c, struct command *command)
     compression_walk_value(c, &command->value, &command->plain_size, VALUE_MAX);
     if (op == COMMAND_UNDO)
         walk_undo(c, &command->undo);
+    if (op == COMMAND_INCREMENT)
+        codec_u64(c, (uint64_t *)&command->delta);
     if (has_hash_key(command))
         hash_key_walk(c, &command->hash_key);
 
@@ -294,7 +297,7 @@ static void walk_command(struct codec *c, struct command *command)
         codec_require(c, command->format > FORMAT_OLDEST && command->format <= COMMAND_FORMAT_NEWEST);
     if (op == COMMAND_BUMP)
         codec_require(c, command->bump < ENTRY_POSITION_LIMIT / 2);
-    if (op == COMMAND_SET_TTL)
+    if (op == COMMAND_SET_TTL || op == COMMAND_INCREMENT)
         codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
     if (op == COMMAND_RENEW_LEASE && c->err == 0)
         codec_require(c, record_name_is_valid((struct record_name){.key = command->key, .is_lease = true}));
@@ -314,6 +317,8 @@ static uint32_t encoded_size(struct command *c)
         size += UNDO_SIZE + c->undo.prefix.size;
     if (c->op == COMMAND_UNDO && c->undo.planned != 0)
         size += PLAN_SIZE + c->undo.runs.size + c->undo.more_prefixes.size + c->undo.user.size;
+    if (c->op == COMMAND_INCREMENT)
+        size += sizeof c->delta;
     if (has_hash_key(c))
         size += HASH_KEY_SIZE;
     return (uint32_t)size;

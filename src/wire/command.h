@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "raft/raft.h"
 #include "wire/auth/auth_change.h"
+#include "wire/counter.h"
 #include "wire/entry.h"
 #include "wire/history.h"
 #include "wire/limits.h"
@@ -75,9 +76,12 @@ enum command_op {
     /* Compacts the history like COMPACT, but also discards the changes of `compact_revision`
      * itself, and makes every member erase the discarded values from its files (metadata.erased).
      * The outcome is ABSENT for a revision above the store's. Needs FORMAT_COMPRESSED. */
-    COMMAND_ERASE = 20
+    COMMAND_ERASE = 20,
+    /* Adds `delta` to a counter (counter.h), and is otherwise like a SET. A new key gets the TTL
+     * `ttl_ms`. An existing key keeps its lease or its deadline. Needs FORMAT_COMPRESSED. */
+    COMMAND_INCREMENT = 21
 };
-#define COMMAND_OP_LAST COMMAND_ERASE
+#define COMMAND_OP_LAST COMMAND_INCREMENT
 
 /* The fields that the leader adds to each command. The COMMAND_FORMAT of a new cluster has no
  * envelope. A command that an earlier release proposed may also lack one, even if it follows the
@@ -128,12 +132,13 @@ struct command {
     enum command_op op;
     enum command_condition condition;
     raft_index expected; /* the revision for IF_REVISION and IF_NOT_REVISION */
-    struct view key;     /* SET, SET_TTL, DELETE, RENEW: 1 .. COMMAND_KEY_MAX bytes */
+    struct view key;     /* SET, SET_TTL, DELETE, RENEW, INCREMENT: 1 .. COMMAND_KEY_MAX bytes */
     struct view value;   /* SET, SET_TTL, and as described in enum command_op */
     /* The plain size of `value` if that is compressed, or the sum of the plain sizes of the
      * compressed values in it (compression.h). Unless it is 0, it needs FORMAT_COMPRESSED. */
     uint32_t plain_size;
-    uint64_t ttl_ms;          /* SET_TTL */
+    uint64_t ttl_ms;          /* SET_TTL, INCREMENT */
+    int64_t delta;            /* INCREMENT */
     uint64_t format;          /* COMMAND_FORMAT: the new format of the store */
     struct hash_key hash_key; /* COMMAND_FORMAT, if `format` is FORMAT_USERS or later */
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of the _BEGIN */
@@ -199,6 +204,9 @@ struct command_result {
 
     /* The outcome of a COMMAND_AUTH. Unless it is AUTH_DONE, `outcome` is FAILED_CONDITION. */
     enum auth_outcome auth;
+    /* The outcome of an INCREMENT. Unless it is COUNTER_DONE, `outcome` is FAILED_CONDITION. */
+    enum counter_outcome counter;
+    int64_t sum; /* the counter's new value */
 
     /* The remaining fields are the result of a transaction. */
     struct command_failures failed;
@@ -270,8 +278,8 @@ raft_index command_bump_of(const struct entry *e);
 /* Records the times of the command's envelope in the metadata, if the command has an envelope and
  * the store's format supports it. */
 void command_record_time(const struct command *c, struct metadata *metadata);
-/* Computes the result of a SET or DELETE that is applied as the entry `index`. `current` is the
- * key's revision, or 0 if the key does not exist. Returns whether the command changes the key. */
+/* Computes the result of a command on one key that is applied as the entry `index`. `current` is
+ * the key's revision, or 0 if the key does not exist. Returns whether the command changes it. */
 bool command_decide(const struct command *c, raft_index index, raft_index current, struct command_result *out);
 /* Computes the result of a restore command that is applied as the entry `index`. `begin` is the
  * index of the RESTORE_BEGIN of the restore in progress, or 0 if there is none. `staged` is the

@@ -125,6 +125,12 @@ static void count_part(struct cost *cost, struct view records, uint64_t page_siz
         count_record(cost, &r, page_size);
 }
 
+static void count_counter(struct cost *cost, struct record counter, uint64_t page_size)
+{
+    counter.value.size = sizeof(struct counter_text);
+    count_record(cost, &counter, page_size);
+}
+
 void cost_count_records(struct cost *cost, const struct command *c, uint64_t page_size)
 {
     const struct record set = command_record_of(c);
@@ -136,6 +142,9 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
     case COMMAND_SET_TTL:
     case COMMAND_AUTH:
         count_record(cost, &set, page_size);
+        break;
+    case COMMAND_INCREMENT:
+        count_counter(cost, set, page_size);
         break;
     case COMMAND_TXN:
         count_steps(cost, c->value, page_size);

@@ -131,6 +131,9 @@ constexpr size_t COMPRESSION_VALUE_MIN = 1000;
 constexpr unsigned COMPRESSION_SAVED_PART = 8;
 /* The most that LZ4 can shrink a value, as a factor. */
 constexpr unsigned COMPRESSION_RATIO_MAX = 255;
+
+/* A longer value is not a number (counter.h). This leaves room for padding and leading zeros. */
+constexpr size_t COUNTER_VALUE_MAX_BYTES = 128;
 /* Stored size, in bytes, above which a value is large: it is not worth writing twice. It
  * bypasses the update queue, and is kept apart from its key (store/kv/kv_values.h). */
 constexpr size_t LARGE_VALUE_BYTES = 32 << 10;

@@ -24,7 +24,7 @@
 #define FORMAT_USERS      6u /* adds revision bumps, the hash key and users */
 #define FORMAT_PACKED     7u /* adds the packed log, the update queue, and old/old_fields.h */
 #define FORMAT_QUEUED     8u /* adds creations and deletions to that queue */
-#define FORMAT_COMPRESSED 9u /* adds compressed values, the table of large values, and erasure */
+#define FORMAT_COMPRESSED 9u /* adds compressed and large values, erasure and increments */
 
 /* Returns the log index after which a restored cluster continues. `last` is the last index in the
  * data that was restored from the old cluster. The result is far above `last`, because the old

@@ -92,6 +92,12 @@ static void put_ttl(struct request *r)
     write_request(r, value, "PUT /db/bench-%lu?ttl=1h" HOST "Content-Length: %zu\r\n\r\n", random_key(), value.size);
 }
 
+static void increment(struct request *r)
+{
+    write_request(r, (struct view){}, "POST /db/counter-%lu?increment=1&ttl=1s" HOST "Content-Length: 0\r\n\r\n",
+                  random_key());
+}
+
 static void get(struct request *r)
 {
     write_request(r, (struct view){}, "GET /db/bench-%lu" HOST "\r\n", random_key());
@@ -135,8 +141,13 @@ static const struct kind {
     enum value_kind values;
     void (*write)(struct request *r);
 } kinds[] = {
-    {"put", VALUES_RANDOM, put},   {"get", VALUES_RANDOM, get}, {"mixed", VALUES_RANDOM, mixed},
-    {"fill", VALUES_RANDOM, fill}, {"bulk", VALUES_TEXT, bulk}, {"ttl", VALUES_RANDOM, put_ttl},
+    {"put", VALUES_RANDOM, put},
+    {"get", VALUES_RANDOM, get},
+    {"mixed", VALUES_RANDOM, mixed},
+    {"fill", VALUES_RANDOM, fill},
+    {"bulk", VALUES_TEXT, bulk},
+    {"ttl", VALUES_RANDOM, put_ttl},
+    {"increment", VALUES_RANDOM, increment},
 };
 
 /* ---- connections ---- */
@@ -268,6 +279,7 @@ static const char usage[] =
     "usage: load [-timeout SECONDS] HOST:PORT CONNECTIONS SECONDS WHAT NUMBER [SIZE]\n"
     "WHAT: put, get, mixed  of NUMBER keys, at random; mixed has nine GETs for each PUT\n"
     "      ttl              as put, with a time to live\n"
+    "      increment        of NUMBER counters, which expire each second\n"
     "      fill             PUT of new keys with values of 1 to 4 KB; another NUMBER, other keys\n"
     "      bulk             POST /db/ of NUMBER lines\n"
     "SIZE: of the values, in bytes (256). They are random bytes, or random text for bulk.\n"

@@ -167,6 +167,11 @@ static enum service_code set_with_ttl(void)
         (struct service_write){.op = SERVICE_SET, .key = key_of(0, 'a'), .value = value(), .ttl_ms = HOUR_MS});
 }
 
+static enum service_code increment(void)
+{
+    return send_write((struct service_write){.op = SERVICE_INCREMENT, .key = key_of(0, 'a'), .delta = 1});
+}
+
 static void with_one_key(void)
 {
     expect_ok(set_with_ttl());
@@ -557,6 +562,8 @@ struct request_kind request_kind_of(enum command_op op, unsigned n)
         return NTH(n, {"set", with_one_key, set_one});
     case COMMAND_SET_TTL:
         return NTH(n, {"set with a TTL", NULL, set_with_ttl});
+    case COMMAND_INCREMENT:
+        return NTH(n, {"increment", NULL, increment});
     case COMMAND_DELETE:
         return NTH(n, {"delete", with_one_key, delete_one});
     case COMMAND_RESTORE_BEGIN:

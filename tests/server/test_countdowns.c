@@ -453,6 +453,155 @@ START_TEST(a_key_of_30_days_ends_although_the_member_restarts_daily)
 }
 END_TEST
 
+/* ---- counters ---- */
+
+static void begin_with_counters(void)
+{
+    begin();
+    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_COMPRESSED, .hash_key = {1, 2}});
+}
+
+static struct record propose_increment(uint64_t ttl_ms)
+{
+    const struct command c = {.op = COMMAND_INCREMENT, .key = view_of_text("k"), .delta = 1, .ttl_ms = ttl_ms};
+    const raft_index index = shared_propose(&m.s, m.now, envelopes_entry(&m.s.envelopes, &c), NULL);
+
+    ck_assert_uint_ne(index, 0);
+    return (struct record){.key = c.key, .revision = index, .ttl_ms = ttl_ms};
+}
+
+static struct record increment(uint64_t ttl_ms)
+{
+    const struct record r = propose_increment(ttl_ms);
+
+    commit();
+    return r;
+}
+
+/* The expirer does not run meanwhile. */
+static void skip_time(raft_time ms)
+{
+    m.now += ms;
+    deliver_ack(&m, 2, status_of(&m).last);
+}
+
+/* As expires_at, but the follower acknowledges nothing. */
+static bool proposes_deletion(void)
+{
+    const raft_index last = status_of(&m).last;
+
+    for (unsigned i = 0; run_task(&m, &expirer_ops, 0, expirer); i++)
+        ck_assert_uint_lt(i, 10);
+    return status_of(&m).last > last;
+}
+
+START_TEST(an_increment_keeps_the_deadline)
+{
+    begin_with_counters();
+
+    const struct record first = increment(5000);
+    const raft_time deadline = m.now + countdowns_left_ms(&m.s, m.now, &first);
+    ck_assert(!expires_at(m.now + 3000));
+
+    const struct record r = increment(5000);
+    ck_assert_uint_eq(recalled(r.key), r.revision);
+    ck_assert_uint_eq(countdowns_left_ms(&m.s, m.now, &r), deadline - m.now);
+    ck_assert(!expires_at(deadline));
+    ck_assert(expires_at(m.now + COUNTDOWNS_SLOT_MS));
+    commit();
+    ck_assert(!kv_store_has_client_data(m.kv));
+    end();
+}
+END_TEST
+
+/* An increment precedes the counter's deletion in the log, and so defeats it. */
+static struct record defeat_deletion(void)
+{
+    const struct record r = propose_increment(1000);
+
+    ck_assert(proposes_deletion());
+    commit();
+    ck_assert(kv_store_has_client_data(m.kv));
+    ck_assert(countdowns_is_overdue(&m.s, r.key));
+    return r;
+}
+
+START_TEST(a_busy_counter_is_overdue_until_it_is_deleted)
+{
+    begin_with_counters();
+    increment(1000);
+    skip_time(1000 + COUNTDOWNS_SLOT_MS);
+    defeat_deletion();
+
+    const struct record r = defeat_deletion(); /* by an increment that was admitted earlier */
+    struct renewal waiting = renewal_of(r.key, r.revision);
+    ck_assert(!renew(&r));
+    countdowns_renewal_begins(&m.s, &waiting);
+    ck_assert(proposes_deletion());
+    countdowns_renewal_fails(&m.s, m.now, &waiting);
+    ck_assert(countdowns_is_overdue(&m.s, r.key));
+    commit();
+    ck_assert(!kv_store_has_client_data(m.kv));
+    ck_assert_uint_eq(m.s.countdowns.count, 0);
+    end();
+}
+END_TEST
+
+START_TEST(a_set_gives_an_overdue_counter_its_full_time)
+{
+    begin_with_counters();
+    increment(1000);
+    skip_time(1000 + COUNTDOWNS_SLOT_MS);
+    defeat_deletion();
+
+    const struct record r = set(5000);
+    ck_assert(!countdowns_is_overdue(&m.s, r.key));
+    ck_assert(!expires_at(m.now + 4900));
+    end();
+}
+END_TEST
+
+START_TEST(an_increment_before_the_search_does_not_restart_a_long_time)
+{
+    begin_with_counters();
+    increment(200000);
+    pass(100000);
+    restart();
+    countdowns_free(countdowns_reset(&m.s, status_of(&m).term));
+
+    const struct record r = increment(200000);
+    ck_assert(!countdowns_is_overdue(&m.s, r.key));
+    ck_assert(!expires_at(m.now));
+
+    const uint64_t left = countdowns_left_ms(&m.s, m.now, &r);
+    ck_assert_uint_ge(left, 99000);
+    ck_assert_uint_le(left, 100000 + ELAPSED_PERIOD_MS);
+    pass(left + 1000);
+    ck_assert(!kv_store_has_client_data(m.kv));
+    end();
+}
+END_TEST
+
+/* The search may have read the key before the increment. */
+START_TEST(a_search_that_finds_an_older_revision_keeps_that_of_the_increment)
+{
+    bytes_auto_t found = {.limit = BYTES_NO_LIMIT};
+
+    begin_with_counters();
+
+    const struct record old = increment(5000);
+    countdowns_free(countdowns_reset(&m.s, status_of(&m).term));
+    record_append(&found, &old);
+    increment(5000);
+    countdowns_found(&m.s, m.now, bytes_view(&found));
+    m.s.countdowns.search_at = 0;
+    ck_assert(expires_at(m.now + 5000 + COUNTDOWNS_SLOT_MS));
+    commit();
+    ck_assert(!kv_store_has_client_data(m.kv));
+    end();
+}
+END_TEST
+
 START_TEST(a_ttl_of_a_minute_restarts_and_logs_nothing)
 {
     struct record r;
@@ -664,5 +813,8 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           an_older_key_counts_from_the_format_upgrade, a_logged_renewal_changes_nothing_but_the_start,
           a_renewal_is_logged_only_in_the_term_of_its_countdown, a_restored_key_counts_from_the_end_of_the_restore,
           the_counter_makes_up_for_the_time_of_a_full_disk, a_key_of_30_days_ends_although_the_member_restarts_daily,
+          an_increment_keeps_the_deadline, a_busy_counter_is_overdue_until_it_is_deleted,
+          a_set_gives_an_overdue_counter_its_full_time, an_increment_before_the_search_does_not_restart_a_long_time,
+          a_search_that_finds_an_older_revision_keeps_that_of_the_increment,
           the_lists_of_changes_take_little_and_less_without_watches, a_long_list_of_changes_stays_until_another_comes,
           the_oldest_lists_of_changes_are_forgotten)

@@ -389,6 +389,9 @@ static void apply_command(struct turn *t, const struct command *c)
     case COMMAND_RENEW_LEASE:
         sim_fail(t->world, "result", "entry %llu renews a lease, which nobody grants", (unsigned long long)t->index);
         break;
+    case COMMAND_INCREMENT:
+        sim_fail(t->world, "result", "entry %llu is an increment, which no client sends", (unsigned long long)t->index);
+        break;
     case COMMAND_ELAPSED:
         tally->times_logged++;
         break;

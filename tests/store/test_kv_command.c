@@ -681,6 +681,143 @@ START_TEST(the_decider_lists_the_lease_and_the_time_as_the_applier_does)
 }
 END_TEST
 
+/* ---- increments ---- */
+
+static const char *apply_enveloped(struct command c)
+{
+    c.has_envelope = true;
+    c.envelope.history_limit = UINT64_MAX;
+    return apply(c);
+}
+
+static void upgrade_to_newest(void)
+{
+    apply_enveloped((struct command){.op = COMMAND_FORMAT, .format = FORMAT_COMPRESSED, .hash_key = {1, 2}});
+}
+
+static const char *increment(int64_t delta, uint64_t ttl_ms, uint64_t elapsed_ms)
+{
+    return apply_enveloped((struct command){
+        .op = COMMAND_INCREMENT, .key = T("n"), .delta = delta, .ttl_ms = ttl_ms, .envelope.elapsed_ms = elapsed_ms});
+}
+
+static struct record counter(void)
+{
+    struct kv_as_of as_of;
+    struct record r;
+
+    bytes_reset(&value);
+    ck_assert_int_eq(kv_store_get(s, T("n"), &value, &r, &as_of), 0);
+    return r;
+}
+
+START_TEST(an_increment_adds_to_a_number_and_refuses_anything_else)
+{
+    static const struct {
+        const char *before;
+        int64_t delta;
+        const char *change;
+        enum counter_outcome outcome;
+    } rows[] = {
+        {"41", 1, "n=42 ", COUNTER_DONE},
+        {"1", -3, "n=-2 ", COUNTER_DONE},
+        {"-0", 0, "n=0 ", COUNTER_DONE},
+        {"+010", 1, "n=11 ", COUNTER_DONE},
+        {"5\n", 1, "n=6 ", COUNTER_DONE},
+        {"\xef\xbb\xbf\t5 \r\n", 1, "n=6 ", COUNTER_DONE},
+        {"9223372036854775806", 1, "n=9223372036854775807 ", COUNTER_DONE},
+        {"0", INT64_MIN, "n=-9223372036854775808 ", COUNTER_DONE},
+        {"-9223372036854775808", INT64_MAX, "n=-1 ", COUNTER_DONE},
+        {"9223372036854775807", 1, "", COUNTER_OVERFLOW},
+        {"-1", INT64_MIN, "", COUNTER_OVERFLOW},
+        {"9223372036854775808", -1, "", COUNTER_NOT_A_NUMBER},
+        {"-9223372036854775809", 1, "", COUNTER_NOT_A_NUMBER},
+        {"18446744073709551617", 1, "", COUNTER_NOT_A_NUMBER},
+        {"", 1, "", COUNTER_NOT_A_NUMBER},
+        {"-", 1, "", COUNTER_NOT_A_NUMBER},
+        {"-+1", 1, "", COUNTER_NOT_A_NUMBER},
+        {"- 1", 1, "", COUNTER_NOT_A_NUMBER},
+        {"1.0", 1, "", COUNTER_NOT_A_NUMBER},
+        {"1e3", 1, "", COUNTER_NOT_A_NUMBER},
+        {"0x10", 1, "", COUNTER_NOT_A_NUMBER},
+        {"1\n2", 1, "", COUNTER_NOT_A_NUMBER},
+        {"\"1\"", 1, "", COUNTER_NOT_A_NUMBER},
+    };
+
+    upgrade_to_newest();
+    for (size_t i = 0; i < countof(rows); i++) {
+        const bool is_done = rows[i].outcome == COUNTER_DONE;
+
+        apply_enveloped((struct command){.op = COMMAND_SET, .key = T("n"), .value = T(rows[i].before)});
+        ck_assert_str_eq(increment(rows[i].delta, 0, 0), rows[i].change);
+        ck_assert_int_eq(result.counter, rows[i].outcome);
+        ck_assert_int_eq(result.outcome, is_done ? COMMAND_REPLACED : COMMAND_FAILED_CONDITION);
+        ck_assert_uint_eq(result.key_revision, is_done ? last : last - 1);
+        ck_assert_uint_eq(counter().revision, result.key_revision);
+    }
+}
+END_TEST
+
+START_TEST(an_increment_has_no_effect_before_its_format)
+{
+    apply_enveloped((struct command){.op = COMMAND_FORMAT, .format = FORMAT_QUEUED, .hash_key = {1, 2}});
+    ck_assert_str_eq(increment(1, 0, 0), "");
+    ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
+}
+END_TEST
+
+START_TEST(only_an_increment_that_creates_its_key_sets_the_ttl)
+{
+    upgrade_to_newest();
+    ck_assert_str_eq(increment(7, 90000, 1000), "n=7 ");
+    ck_assert_int_eq(result.outcome, COMMAND_CREATED);
+    ck_assert_str_eq(increment(1, 5000, 2000), "n=8 ");
+    ck_assert_str_eq(increment(1, 0, 3000), "n=9 ");
+    ck_assert_int_eq(result.sum, 9);
+    ck_assert_uint_eq(counter().ttl_ms, 90000);
+    ck_assert_uint_eq(counter().started_ms, 1000);
+    ck_assert_uint_eq(counter().version, 3);
+
+    apply_enveloped((struct command){.op = COMMAND_SET, .key = T("n"), .value = T("1")});
+    ck_assert_str_eq(increment(1, 5000, 4000), "n=2 ");
+    ck_assert_uint_eq(counter().ttl_ms, 0);
+}
+END_TEST
+
+START_TEST(a_counter_keeps_its_lease_in_the_decider_and_the_applier)
+{
+    const struct command add_one = {.op = COMMAND_INCREMENT,
+                                    .key = T("n"),
+                                    .delta = 1,
+                                    .ttl_ms = 5000,
+                                    .has_envelope = true,
+                                    .envelope.history_limit = UINT64_MAX};
+    struct metadata metadata = {.format = FORMAT_COMPRESSED};
+    struct changes *lists[2];
+
+    upgrade_to_newest();
+    TXN(grant(77));
+    TXN({.kind = TXN_PUT, .key = T("n"), .value = T("1"), .lease = 77});
+
+    struct entry *e = command_at(++last, 1, &add_one);
+    ck_assert_uint_eq(kv_store_decide(s, &metadata, &e, 1, &result, &lists[0]), 1);
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, &lists[1]), 0);
+    for (unsigned k = 0; k < 2; k++) {
+        struct key_change change;
+
+        ck_assert(changes_next(lists[k], &(size_t){0}, &change));
+        ck_assert(view_equal(change.record.value, T("2")));
+        ck_assert_uint_eq(change.record.lease, 77);
+        ck_assert_uint_eq(change.record.ttl_ms, 0);
+        ck_assert_uint_eq(change.grant.revision, last - 2);
+        changes_unref(lists[k]);
+    }
+    entry_unref(e);
+}
+END_TEST
+
+/* ---- lists of changes ---- */
+
 START_TEST(a_change_is_listed_with_its_number_and_the_previous_record)
 {
     upgrade_format();
@@ -782,6 +919,10 @@ static void add(TCase *t)
     tcase_add_test(t, the_decider_knows_whether_the_lease_of_a_put_exists);
     tcase_add_test(t, the_decider_answers_as_the_applier_does);
     tcase_add_test(t, a_batch_ends_before_its_outputs_would_overflow);
+    tcase_add_test(t, an_increment_adds_to_a_number_and_refuses_anything_else);
+    tcase_add_test(t, an_increment_has_no_effect_before_its_format);
+    tcase_add_test(t, only_an_increment_that_creates_its_key_sets_the_ttl);
+    tcase_add_test(t, a_counter_keeps_its_lease_in_the_decider_and_the_applier);
     tcase_add_test(t, a_change_is_listed_with_its_number_and_the_previous_record);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
     tcase_add_test(t, each_key_of_a_long_entry_counts_as_progress);

@@ -1,6 +1,7 @@
-/* /db/KEY: reads, writes and renewals of one key.
+/* /db/KEY: reads, writes, increments and renewals of one key.
  *
  * - POST answers 200 and PUT 201 or 204, with the ETag of the new value.
+ * - POST with increment= takes no body, and answers with the new number.
  * - GET and HEAD evaluate If-None-Match (304) and If-Match (412). A write takes one of the two;
  *   with If-None-Match: "N" it fails only if the key has the tag N. DELETE and PATCH take
  *   the same conditions.
@@ -19,7 +20,9 @@
 #include "api/history/past.h"
 #include "api/kv/bulk.h"
 #include "api/limits.h"
+#include "base/check.h"
 #include "base/text.h"
+#include "wire/counter.h"
 
 /* ---- reads ---- */
 
@@ -127,13 +130,55 @@ static void respond_to_write_call(struct exchange *x)
     response_send(x->request, &a);
 }
 
-static enum service_op op_of(enum http_method method)
+static void respond_to_increment(struct exchange *x)
 {
-    if (method == METHOD_DELETE)
+    struct service_result *result = &x->scratch->result;
+    struct response a = {.status = 200, .type = TYPE_TEXT, .etag = result->revision, .stamp = &result->stamp};
+
+    bytes_reset(&x->scratch->text);
+    bytes_printf(&x->scratch->text, "%s\n", counter_text_of(result->applied.sum).text);
+    a.body = bytes_view(&x->scratch->text);
+    response_send(x->request, &a);
+}
+
+static void end_increment(struct exchange *x)
+{
+    static const char *const causes[] = {
+        [COUNTER_NOT_A_NUMBER] = "not_a_number", [COUNTER_OVERFLOW] = "overflow", [COUNTER_OLD_FORMAT] = "old_format"};
+    const struct service_result *result = &x->scratch->result;
+
+    if (result->code == SERVICE_CONFLICT)
+        response_add_cause(x->request, causes[result->applied.counter]);
+    if (result_is_ok(x, OPERATION_WRITE))
+        respond_to_increment(x);
+}
+
+static enum service_op op_of(const struct exchange *x)
+{
+    if (x->head->method == METHOD_DELETE)
         return SERVICE_DELETE;
-    if (method == METHOD_PATCH)
+    if (x->head->method == METHOD_PATCH)
         return SERVICE_RENEW;
-    return SERVICE_SET;
+    return query_has(x->head->query, "increment") ? SERVICE_INCREMENT : SERVICE_SET;
+}
+
+/* An empty parameter is no shorthand for 1, since it may come from an unset shell variable. */
+static bool take_delta(struct exchange *x, int64_t *delta)
+{
+    uint8_t buffer[COUNTER_VALUE_MAX_BYTES];
+    struct view raw, text;
+
+    CHECK(text_query(x->head->query, "increment", &raw));
+    if (query_decode(raw, buffer, sizeof buffer, &text) != 0 || counter_parse(text, delta) != 0) {
+        response_send_invalid(x->request,
+                              "increment takes a signed 64-bit integer, such as increment=1 or increment=-5");
+        return false;
+    }
+    if (x->request->body.received.size > 0) {
+        response_send_invalid(x->request, "an increment takes no body: give the amount as increment=N");
+        return false;
+    }
+    return true;
 }
 
 /* Leaves *ttl_ms as it is without the parameter. */
@@ -155,8 +200,7 @@ static void after_write(struct exchange *x);
 static void write_if(struct exchange *x, enum command_condition condition, uint64_t expected)
 {
     const struct view body = x->request->body.received;
-    struct service_write w = {
-        .op = op_of(x->head->method), .key = x->key, .condition = condition, .expected = expected};
+    struct service_write w = {.op = op_of(x), .key = x->key, .condition = condition, .expected = expected};
 
     if (!take_ttl(x, &w.ttl_ms))
         return;
@@ -164,6 +208,8 @@ static void write_if(struct exchange *x, enum command_condition condition, uint6
         response_send_invalid(x->request, "PATCH renews a key and takes no body: PUT writes a value");
         return;
     }
+    if (w.op == SERVICE_INCREMENT && !take_delta(x, &w.delta))
+        return;
     if (w.op == SERVICE_SET)
         w.value = body;
     exchange_write(x, &w, after_write);
@@ -199,6 +245,8 @@ static void after_write(struct exchange *x)
 {
     if (failed_by_another_tag(x))
         repeat_write(x);
+    else if (op_of(x) == SERVICE_INCREMENT)
+        end_increment(x);
     else if (result_is_ok(x, OPERATION_WRITE))
         respond_to_write_call(x);
 }
@@ -210,6 +258,12 @@ static bool take_body(struct exchange *x)
     return body_receive_value(x);
 }
 
+/* A condition needs the permission to read, as in etcd. */
+static bool reveals_key(const struct exchange *x)
+{
+    return exchange_has_condition(x) || op_of(x) == SERVICE_INCREMENT;
+}
+
 void api_kv_write(struct exchange *x)
 {
     const char *if_match = http_request_header(x->request, HEADER_IF_MATCH);
@@ -219,7 +273,7 @@ void api_kv_write(struct exchange *x)
 
     if (!exchange_key_of_path(x) || !access_may_key(x, PERMISSION_WRITE, x->key))
         return;
-    if (exchange_has_condition(x) && !access_may_key(x, PERMISSION_READ, x->key)) /* as in etcd */
+    if (reveals_key(x) && !access_may_key(x, PERMISSION_READ, x->key))
         return;
     if (etag_write_condition(if_match, if_none_match, &condition, &expected) != 0) {
         response_send_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or ETags \"N\"");

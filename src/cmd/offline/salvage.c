@@ -197,6 +197,8 @@ static bool is_uncertain(const struct salvage_report *r, const struct command *c
         return has_lost(r, KV_LOSS_HISTORY) || has_lost_records(r);
     case COMMAND_TXN:
         return is_txn_uncertain(r, c->value, outcome);
+    case COMMAND_INCREMENT: /* it reads its key, as a comparison does */
+        return has_lost_records(r) && (is_refusal(outcome) || touches_lost_key(r, &(struct txn_step){.key = c->key}));
     case COMMAND_SET:
     case COMMAND_SET_TTL:
     case COMMAND_SET_MANY:

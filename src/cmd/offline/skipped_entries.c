@@ -123,6 +123,9 @@ static void save_command(struct saving *s, const struct command *c)
     case COMMAND_DELETE:
         remark_key(s, "deletes", c->key);
         break;
+    case COMMAND_INCREMENT:
+        remark_key(s, "increments", c->key);
+        break;
     case COMMAND_UNDO:
         remark_entry(s, "is an undo");
         break;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/text.h"
 
 const struct ctl_option ctl_options[OPTION_COUNT] = {
 #define OPTION(id, kind, field, ...) [id] = {kind, __VA_ARGS__},
@@ -82,10 +83,10 @@ static enum option_error read_option(char ***rest, struct user_input *typed)
     return OPTION_ERROR_NONE;
 }
 
-/* A dash alone stands for standard input. */
+/* A dash alone stands for standard input, and a negative number is an operand. */
 static bool is_option(const char *word)
 {
-    return word[0] == '-' && word[1] != '\0';
+    return word[0] == '-' && word[1] != '\0' && !text_consists_of(word + 1, "0123456789");
 }
 
 void options_read(int argc, char **argv, struct user_input *input)

@@ -36,6 +36,8 @@ static const struct {
     {"auth off", "auth disable"},
     {"set", "put"},
     {"write", "put"},
+    {"incr", "increment"},
+    {"decrement", "increment"},
     {"cat", "get"},
     {"read", "get"},
     {"sync", "apply"},

@@ -44,6 +44,8 @@ struct service_call {
     uint64_t making_us;             /* that the last try took to make it again */
     quota_set quotas;               /* CALL_WRITE: towards which it sets keys ... */
     quota_set full_quotas;          /* ... and those that have rejected it */
+    unsigned format;                /* CALL_WRITE: that the cluster must have; 0: any */
+    bool increments;                /* CALL_WRITE: a COMMAND_INCREMENT, which also has the key below */
     bool restricts_users;           /* so the reserve for deletes takes it */
     bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or no entry, for this reason */
@@ -82,7 +84,8 @@ static inline void call_time_from_now(const struct service_call *c, enum time_us
 bool call_complete(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
 /* Ends a renewal that has failed or was abandoned. */
 void call_give_up_renewal(struct node *n, struct service_call *c);
-/* Sets the code and the text in *r for a refused change of the users. */
-void call_refuse_auth(enum auth_outcome outcome, struct service_result *r);
+/* Sets the reason and the text in *r for a write that was refused with CONFLICT before it had an
+ * entry in the log. */
+void call_explain_conflict(const struct service_call *c, struct service_result *r);
 
 #endif

@@ -13,11 +13,28 @@
 
 /* ---- writes ---- */
 
-void call_refuse_auth(enum auth_outcome outcome, struct service_result *r)
+static void refuse_auth(enum auth_outcome outcome, struct service_result *r)
 {
     r->code = SERVICE_CONFLICT;
     r->applied.auth = outcome;
     snprintf(r->text, sizeof r->text, "%s", auth_outcome_text(outcome));
+}
+
+static void refuse_increment(enum counter_outcome outcome, struct service_result *r)
+{
+    r->code = SERVICE_CONFLICT;
+    r->applied.counter = outcome;
+    snprintf(r->text, sizeof r->text, "%s", counter_outcome_text(outcome));
+}
+
+void call_explain_conflict(const struct service_call *c, struct service_result *r)
+{
+    if (c->increments)
+        refuse_increment(COUNTER_OLD_FORMAT, r);
+    else if (c->auth_refusal != AUTH_DONE)
+        refuse_auth(c->auth_refusal, r);
+    else
+        refuse_auth(AUTH_OLD_FORMAT, r);
 }
 
 static void take_outcome(struct request *q, struct bytes *output, struct service_result *r)
@@ -33,7 +50,9 @@ static void take_outcome(struct request *q, struct bytes *output, struct service
     }
     r->created = q->result.outcome == COMMAND_CREATED;
     if (q->result.auth != AUTH_DONE)
-        call_refuse_auth(q->result.auth, r);
+        refuse_auth(q->result.auth, r);
+    else if (q->result.counter != COUNTER_DONE)
+        refuse_increment(q->result.counter, r);
     else if (q->result.outcome == COMMAND_ABSENT)
         r->code = SERVICE_NOT_FOUND;
     else if (q->result.outcome == COMMAND_FAILED_CONDITION)

@@ -97,6 +97,20 @@ static void add_put(struct tally *t, const struct record *r)
     growth_add(&t->growth, &t->node->options.quotas, &before, r);
 }
 
+static void add_increment(struct tally *t, const struct command *c)
+{
+    const struct record before = look_up(t, c->key);
+    struct record after = record_exists(&before) ? before : command_record_of(c);
+    int64_t sum = 0;
+
+    if (counter_add(&before, c->delta, &sum) != COUNTER_DONE)
+        return;
+
+    const struct counter_text text = counter_text_of(sum);
+    after.value = view_of_text(text.text);
+    growth_add(&t->growth, &t->node->options.quotas, &before, &after);
+}
+
 static int compare_views(const void *a, const void *b)
 {
     return view_compare(*(const struct view *)a, *(const struct view *)b);
@@ -183,6 +197,8 @@ struct growth growth_of_entry(struct node *n, const struct entry *e)
         add_steps(&t, txn_after_conditions(c.value));
     else if (c.op == COMMAND_SET_MANY)
         add_records(&t, c.value);
+    else if (c.op == COMMAND_INCREMENT)
+        add_increment(&t, &c);
     else
         add_put(&t, &set);
     tdestroy(t.deleted, free);

@@ -43,6 +43,8 @@ uint64_t service_cluster_time(struct node *n);
 enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
+    /* Adds `delta` to a counter. The result's `applied` has the sum, or the reason for CONFLICT. */
+    SERVICE_INCREMENT,
     SERVICE_RENEW, /* restarts the key's TTL; CONFLICT if the key has no TTL */
     /* Compacts the history, and uses only `compact_revision`. The result is NOT_FOUND if that
      * revision is above the store's revision, or is not above that of an earlier compaction. */
@@ -58,7 +60,8 @@ struct service_write {
     struct view key;   /* 1 .. COMMAND_KEY_MAX bytes */
     bool is_lease;     /* for a renewal: `key` is a lease's key (wire/record.h) */
     struct view value;
-    uint64_t ttl_ms;           /* for a set: the TTL, or 0 for none */
+    uint64_t ttl_ms;           /* for a set or a new counter: the TTL, or 0 for none */
+    int64_t delta;             /* for an increment */
     struct view steps;         /* for a transaction, its encoded operations (wire/txn.h) */
     struct origin origin;      /* the user and client, for the history; the service sets the time */
     uint64_t compact_revision; /* for a compaction */

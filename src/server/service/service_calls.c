@@ -77,6 +77,8 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->wait_until = 0;
     c->is_lease = false;
     c->changes_users = false;
+    c->increments = false;
+    c->format = 0;
     c->making_us = 0;
     c->auth_refusal = AUTH_DONE;
     forget_key(c);
@@ -107,16 +109,9 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
     c->entry = service_make_entry(n, command);
 }
 
-static enum auth_outcome check_auth(const struct node *n, const struct auth_change *change)
-{
-    if (auth_change_format(change) >= FORMAT_COMPRESSED && !atomic_load(&n->shared.envelopes.compresses))
-        return AUTH_OLD_FORMAT;
-    return auth_change_check(change);
-}
-
 static void prepare_auth(struct node *n, struct service_call *c, const struct service_write *w)
 {
-    const enum auth_outcome outcome = check_auth(n, w->auth);
+    const enum auth_outcome outcome = auth_change_check(w->auth);
     struct command command = {.op = COMMAND_AUTH, .envelope.origin = w->origin};
     bytes_auto_t encoded = {.limit = BYTES_NO_LIMIT};
 
@@ -128,6 +123,7 @@ static void prepare_auth(struct node *n, struct service_call *c, const struct se
     auth_change_encode(w->auth, &encoded);
     command.value = bytes_view(&encoded);
     prepare_write(n, c, &command);
+    c->format = auth_change_format(w->auth);
     c->restricts_users = auth_change_restricts(w->auth);
     c->changes_users = true;
 }
@@ -156,6 +152,15 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
     case SERVICE_DELETE:
         command.op = COMMAND_DELETE;
         prepare_write(n, c, &command);
+        break;
+    case SERVICE_INCREMENT:
+        command.op = COMMAND_INCREMENT;
+        command.ttl_ms = w->ttl_ms;
+        command.delta = w->delta;
+        prepare_write(n, c, &command);
+        copy_key(c, w->key);
+        c->format = FORMAT_COMPRESSED;
+        c->increments = true;
         break;
     case SERVICE_TXN:
         CHECK(w->value.size == 0);
@@ -279,6 +284,13 @@ static enum service_code may_read_records(const struct shared *s, const struct e
     return code != SERVICE_OK && reads_records(e) ? code : SERVICE_OK;
 }
 
+static enum service_code may_use_format(const struct shared *s, unsigned format)
+{
+    if (format <= s->format_upgrade.format)
+        return SERVICE_OK;
+    return format_upgrade_may_be_in_log(s) ? SERVICE_NOT_READY : SERVICE_CONFLICT;
+}
+
 static enum service_code begin_write(struct shared *s, struct service_call *c)
 {
     enum service_code code = SERVICE_OK;
@@ -290,11 +302,15 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         c->may_pause = false; /* it may take long until this server has a leader */
     code = may_begin(s, c);
     if (code == SERVICE_OK)
+        code = may_use_format(s, c->format);
+    if (code == SERVICE_OK)
         code = may_read_records(s, c->entry);
     if (code == SERVICE_OK && c->changes_users)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
+    if (c->increments && countdowns_is_overdue(s, call_key(c)))
+        return SERVICE_NOT_READY;
     if (quotas_full(s, c->quotas) != 0)
         return SERVICE_PREFIX_FULL; /* for now: see is_spared_by_quotas */
     if (!space_allows(s, c->entry->cost))
@@ -613,8 +629,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     }
     if (c->code == SERVICE_PREFIX_FULL)
         service_quotas_explain(n, c->full_quotas, r);
-    if (c->auth_refusal != AUTH_DONE)
-        call_refuse_auth(c->auth_refusal, r);
+    if (c->code == SERVICE_CONFLICT)
+        call_explain_conflict(c, r);
     if (c->code == SERVICE_OK && !call_complete(n, c, value, r))
         return false;
     if (must_read_again(c) && begin_pause(n, c))

@@ -32,6 +32,7 @@ quota_set service_quotas_of(const struct node *n, const struct service_write *w)
         return 0;
     switch (w->op) {
     case SERVICE_SET:
+    case SERVICE_INCREMENT:
         return quota_list_match(list, w->key);
     case SERVICE_TXN:
         return match_steps(list, w->steps);

@@ -11,6 +11,14 @@
 #include "server/state/shared.h"
 #include "wire/txn.h"
 
+enum countdown_state {
+    COUNTDOWN_RUNNING,
+    /* The key was incremented before the search found it. It has its full time until the search
+     * tells how much is left. */
+    COUNTDOWN_PROVISIONAL,
+    COUNTDOWN_OVERDUE /* T10 */
+};
+
 struct countdown {
     struct record_name name; /* first, so that a tree can compare countdowns with names */
     raft_index revision;
@@ -20,6 +28,7 @@ struct countdown {
     /* The revision of the last write, or countdowns.unlisted + 1 if a search has found the key. */
     raft_index confirmed;
     raft_time end, ttl_ms;
+    enum countdown_state state;
     bool is_long;
     LIST_ENTRY(countdown) in_slot;
     TAILQ_ENTRY(countdown) by_confirmation;
@@ -121,11 +130,20 @@ static struct countdown *add(struct countdowns *c, raft_time now, struct record_
     return k;
 }
 
-/* For a countdown that is not in the wheel. `end` is not in the past. */
+/* For a countdown that is not in the wheel. `end` is not before the slot c->next_tick. */
 static void wind_up(struct countdowns *c, struct countdown *k, raft_time end)
 {
+    k->state = COUNTDOWN_RUNNING;
     k->end = end;
     LIST_INSERT_HEAD(slot_of(c, tick_after(k->end)), k, in_slot);
+}
+
+/* Like wind_up. The key's deletion is proposed in the first slot after `end`. */
+static void make_overdue(struct countdowns *c, struct countdown *k, raft_time end)
+{
+    c->next_tick = MIN(c->next_tick, tick_after(end));
+    wind_up(c, k, end);
+    k->state = COUNTDOWN_OVERDUE;
 }
 
 static void confirm(struct countdowns *c, struct countdown *k, raft_index index)
@@ -285,6 +303,28 @@ static void note_set(struct shared *s, raft_time now, const struct record *r, ra
     confirm(&s->countdowns, k, r->revision);
 }
 
+/* The key has a new revision, but the same deadline. */
+static void note_increment(struct shared *s, raft_time now, const struct record *r, raft_index holds_before)
+{
+    struct countdowns *c = &s->countdowns;
+    struct countdown *k = find(c, record_name_of(r));
+    const bool is_known = k != NULL && !is_unconfirmed(c, k);
+
+    if (is_known && !supersedes(c, r, k))
+        return; /* the search has seen this change */
+    if (is_known && k->state != COUNTDOWN_OVERDUE) {
+        k->revision = r->revision;
+    } else if (c->search_at != 0) {
+        k = start(s, k, now, r, holds_before);
+        k->state = COUNTDOWN_PROVISIONAL;
+    } else {
+        k = assign(s, k, now, r); /* its deletion has been proposed, and will fail */
+        make_overdue(c, k, now - MIN(now, COUNTDOWNS_SLOT_MS));
+    }
+    k->holds_before = holds_before;
+    confirm(c, k, r->revision);
+}
+
 /* The key was deleted, or set without a time to live. */
 static void note_end(struct countdowns *c, struct record_name name)
 {
@@ -309,7 +349,9 @@ void countdowns_record_changes(struct shared *s, raft_time now, const struct cha
         c->search_at = changes->unlisted;
     }
     while (changes->has_ttl && changes_next(changes, &at, &change)) {
-        if (change.record.ttl_ms != 0) {
+        if (change.keeps_deadline) {
+            note_increment(s, now, &change.record, changes->last);
+        } else if (change.record.ttl_ms != 0) {
             note_set(s, now, &change.record, changes->last);
         } else if (change.had_ttl) {
             ends++;
@@ -333,12 +375,16 @@ void countdowns_found(struct shared *s, raft_time now, struct view records)
     if (s->store.published < c->unlisted) /* they are outdated, and the search begins again */
         return;
     while (record_take(&records, &r)) {
+        const raft_time found_end = ttl_begins_at(s, now) + stored_left_ms(s, now, &r);
         struct countdown *k = find(c, record_name_of(&r));
 
         if (k == NULL || supersedes(c, &r, k)) {
             k = assign(s, k, now, &r);
             k->holds_before = 0;
-            wind_up(c, k, ttl_begins_at(s, now) + stored_left_ms(s, now, &r));
+            wind_up(c, k, found_end);
+        } else if (k->state != COUNTDOWN_RUNNING) {
+            LIST_REMOVE(k, in_slot);
+            wind_up(c, k, found_end);
         }
         confirm(c, k, c->unlisted + 1);
     }
@@ -353,7 +399,7 @@ static void keep_key(struct countdowns *c, raft_time now, const struct renewal *
     struct countdown *k = c->count > 0 ? find(c, r->name) : NULL;
     struct command_result ignored;
 
-    if (k == NULL || BROKEN(RENEWAL_KEEPS_NOTHING))
+    if (k == NULL || k->state == COUNTDOWN_OVERDUE || BROKEN(RENEWAL_KEEPS_NOTHING))
         return;
     if (!command_decide(&r->command, 0, k->revision, &ignored))
         return; /* a former holder of a lock must not keep that of the present one */
@@ -407,7 +453,7 @@ bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const str
     const bool is_current = as_of >= raft_applied_index(s->raft);
     struct countdown *k = still_leads ? find(&s->countdowns, record_name_of(r)) : NULL;
 
-    if (k == NULL || k->revision != r->revision)
+    if (k == NULL || k->state == COUNTDOWN_OVERDUE || k->revision != r->revision)
         return BROKEN(RENEW_WITHOUT_COUNTDOWN);
     if (!BROKEN(RENEWAL_IGNORED))
         (void)start(s, k, now, r, is_current ? as_of + 1 : k->holds_before);
@@ -439,6 +485,14 @@ bool countdowns_may_lack_renewals(const struct shared *s)
     if (!are_of_term(s, raft_current_term(s->raft)))
         return true;
     return s->store.published < s->countdowns.search_at;
+}
+
+bool countdowns_is_overdue(struct shared *s, struct view key)
+{
+    struct countdowns *c = &s->countdowns;
+    const struct countdown *k = c->count > 0 ? find(c, (struct record_name){.key = key}) : NULL;
+
+    return k != NULL && k->state == COUNTDOWN_OVERDUE;
 }
 
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
@@ -480,6 +534,17 @@ static void append_deletion(struct bytes *steps, const struct countdown *k)
     txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->name.key, .is_lease = k->name.is_lease});
 }
 
+/* The key's deletion is about to be proposed. An overdue countdown lasts until it is applied. */
+static void finish(struct countdowns *c, struct countdown *k, raft_time now)
+{
+    if (k->state != COUNTDOWN_OVERDUE) {
+        end(c, k);
+        return;
+    }
+    LIST_REMOVE(k, in_slot);
+    make_overdue(c, k, now);
+}
+
 void countdowns_expire(struct shared *s, raft_time now, unsigned max, struct bytes *steps)
 {
     struct countdowns *c = &s->countdowns;
@@ -497,7 +562,7 @@ void countdowns_expire(struct shared *s, raft_time now, unsigned max, struct byt
             if (ended == max)
                 return; /* the next call goes on in this slot */
             append_deletion(steps, k);
-            end(c, k);
+            finish(c, k, now);
             ended++;
         }
         c->next_tick++;

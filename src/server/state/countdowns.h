@@ -38,6 +38,12 @@
  * T9  After the takeover of an etcd cluster, no TTL begins within two election timeouts of this
  *     member's start. etcd's last leader may have acknowledged renewals for that long.
  *
+ * An increment changes a key's revision, but keeps its deadline. By T7, an increment that precedes
+ * the deletion in the log defeats that deletion, and the increments of a busy counter would defeat
+ * every one. The key then gets a countdown that is "overdue":
+ * T10 The leader proposes no increment of an overdue key, and repeats the deletion until the key is
+ *     gone or is set again. An overdue key cannot be renewed (T6).
+ *
  * A countdown also ends when its key is deleted or loses its TTL. After a large change,
  * countdowns_record_changes and countdowns_expire end such countdowns in batches, so that the mutex
  * is held only briefly. After some entries, such as a restore, the changed keys are unknown. The
@@ -156,6 +162,8 @@ bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
  * terms. A renewal is no change of its key, so until then a record that is read may lack its last
  * renewal, and countdowns_left_ms would report too little for a long TTL. */
 bool countdowns_may_lack_renewals(const struct shared *s);
+/* Returns whether increments of the key must wait for its deletion (T10). */
+bool countdowns_is_overdue(struct shared *s, struct view key);
 /* Returns the remaining TTL of the record, or 0 if the record has expired. */
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 

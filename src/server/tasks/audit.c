@@ -256,6 +256,7 @@ void audit_entry(const struct entry *e, const struct command_result *result)
     /* Routine writes would flood the server log. */
     case COMMAND_SET:
     case COMMAND_SET_TTL:
+    case COMMAND_INCREMENT:
     case COMMAND_SET_MANY:
     case COMMAND_DELETE:
     case COMMAND_RENEW:

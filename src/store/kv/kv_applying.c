@@ -103,6 +103,7 @@ static enum err write_change(struct kv_applying *a, enum key_event kind, const s
     enum err err = 0;
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
+    change.keeps_deadline = a->keeps_deadline;
     change.keeps_revision = !raises_revision(a, next);
     if (!change.keeps_revision)
         a->metadata->store_revision = a->index;
@@ -141,6 +142,8 @@ enum err kv_applying_set(struct kv_applying *a, const struct record *old, struct
 {
     next.revision = a->index;
     next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->metadata->elapsed_ms : 0;
+    if (a->keeps_deadline)
+        next.started_ms = old->started_ms;
     if (continues(a, old)) {
         next.created = old->created;
         next.version = old->version + 1;

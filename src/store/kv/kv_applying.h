@@ -26,6 +26,7 @@ struct kv_applying {
     raft_index index;
     /* How this entry's deletions are reported: KEY_DELETED or KEY_EXPIRED. */
     enum key_event deletion;
+    bool keeps_deadline; /* kv_applying_set does not restart the key's TTL */
     struct changes *changes;
     uint64_t changed_keys; /* keys that this entry has changed so far, excluding leases */
     uint64_t observed;     /* changes that tables->observer has been told */

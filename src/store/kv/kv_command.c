@@ -25,6 +25,45 @@ static enum err apply_one(struct kv_applying *a, const struct command *c)
     return kv_applying_set(a, &old, command_record_of(c));
 }
 
+/* Finds a key that will keep its lease, whose grant watches must learn. */
+static enum err find_with_grant(struct kv_applying *a, struct view key, struct record *out)
+{
+    enum err err = kv_applying_find(a, key, KV_FIND_VERIFIED, out);
+
+    if (err != 0 || out->lease == 0)
+        return err;
+    err = kv_applying_note_lease(a, out->lease);
+    if (err != 0)
+        return err;
+    return kv_applying_find(a, key, KV_FIND_VERIFIED, out);
+}
+
+static enum err apply_increment(struct kv_applying *a, const struct command *c)
+{
+    struct record old, next = command_record_of(c);
+    const enum err err = find_with_grant(a, c->key, &old);
+
+    if (err != 0)
+        return err;
+    if (!command_decide(c, a->index, old.revision, a->result))
+        return 0;
+    a->result->counter = counter_add(&old, c->delta, &a->result->sum);
+    if (a->result->counter != COUNTER_DONE) {
+        a->result->outcome = COMMAND_FAILED_CONDITION;
+        a->result->key_revision = old.revision;
+        return 0;
+    }
+
+    const struct counter_text sum = counter_text_of(a->result->sum);
+    next.value = view_of_text(sum.text);
+    if (record_exists(&old)) {
+        next.lease = old.lease;
+        next.ttl_ms = old.ttl_ms;
+        a->keeps_deadline = old.ttl_ms != 0;
+    }
+    return kv_applying_set(a, &old, next);
+}
+
 /* The record gets a new hash, so corruption of it must be found before. */
 static enum err apply_renewal(struct kv_applying *a, const struct command *c)
 {
@@ -84,6 +123,8 @@ static enum err apply(struct kv_applying *a, const struct command *c)
     case COMMAND_SET_TTL:
     case COMMAND_DELETE:
         return apply_one(a, c);
+    case COMMAND_INCREMENT:
+        return apply_increment(a, c);
     case COMMAND_SET_MANY:
         return apply_many(a, c->value);
     case COMMAND_FORMAT:

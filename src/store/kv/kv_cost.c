@@ -475,6 +475,7 @@ static command_counter *counter_of(const struct command *c)
     case COMMAND_UNDO: /* its plan counts them */
     case COMMAND_SET:
     case COMMAND_SET_TTL:
+    case COMMAND_INCREMENT:
     case COMMAND_DELETE:
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:

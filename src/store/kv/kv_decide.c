@@ -44,6 +44,7 @@ static bool is_about_single_keys(enum command_op op)
     switch (op) {
     case COMMAND_SET:
     case COMMAND_SET_TTL:
+    case COMMAND_INCREMENT:
     case COMMAND_DELETE:
     case COMMAND_TXN: /* unless a step is of a range or of a lease, which `find` notices */
     case COMMAND_EXPIRE:

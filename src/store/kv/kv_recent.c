@@ -146,6 +146,7 @@ static bool fits(const struct kv_recent *r, const struct entry *e, const struct 
     /* These add at most one key to the change list. */
     case COMMAND_SET:
     case COMMAND_SET_TTL:
+    case COMMAND_INCREMENT:
     case COMMAND_DELETE:
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:

@@ -108,7 +108,8 @@ def decode_body(what, response, content):
     content_type = response.getheader("Content-Type", "").split(";")[0]
     if content_type not in content:
         body = response.read()
-        expect(not (content or content_type or body), f"{what}: undescribed content '{content_type}': {body[:200]}")
+        needs_body = any(media.get("schema", {}).get("minLength") != 0 for media in content.values())
+        expect(not (needs_body or content_type or body), f"{what}: undescribed content '{content_type}': {body[:200]}")
         return body
     if content_type == JSON:
         return validate(what, json.load(response), content[JSON]["schema"])
