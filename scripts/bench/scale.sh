@@ -6,9 +6,9 @@
 #
 #   scripts/bench/scale.sh [-rounds N] [-seconds N] [-keys N] [-json FILE] [WHAT...]
 #
-# WHAT: values members idle keys bulk far failover ttl watches (all of these), or large, which needs
-# 15 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store of "keys"
-# (10000000), -json: the medians as JSON, too.
+# WHAT: values members idle keys bulk far failover ttl counters watches (all of these), or large,
+# which needs 15 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store
+# of "keys" (10000000), -json: the medians as JSON, too.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -21,12 +21,12 @@ while [ $# -gt 0 ]; do
         shift
         ;;
     -h | -help | --help) usage 0 ;;
-    values | members | idle | keys | bulk | far | failover | ttl | watches | large) break ;;
+    values | members | idle | keys | bulk | far | failover | ttl | counters | watches | large) break ;;
     *) usage 64 >&2 ;;
     esac
     shift
 done
-[ $# -gt 0 ] || set -- values members idle keys bulk far failover ttl watches
+[ $# -gt 0 ] || set -- values members idle keys bulk far failover ttl counters watches
 
 first_port=${RAFTD_BENCH_PORT:-4201}
 home=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-scale.XXXXXX")
@@ -144,6 +144,19 @@ measure_ttl() {
     note PATCH 100000-keys PATCH/s "$(tail -n 1 "$home/renew")"
     end_helpers
     end_cluster
+}
+
+# The counters expire each second, as those of a rate limit do.
+measure_counters() {
+    local count
+    for count in 1 1000; do
+        start_cluster 3
+        load PUT "$count-keys" PUT/s 1 64 put $count 8
+        end_cluster
+        start_cluster 3
+        load increment "$count-keys" POST/s 1 64 increment $count
+        end_cluster
+    done
 }
 
 # The reference for one client beside other loads: it shares only the machine with them.
