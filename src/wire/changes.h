@@ -34,8 +34,9 @@ struct lease_grant lease_grant_of(const struct record *lease);
 
 struct key_change {
     enum key_event kind;
-    bool had_ttl;        /* true if the key had a TTL before the change */
-    bool keeps_deadline; /* true if the key has a TTL, which the change does not restart */
+    bool had_ttl; /* true if the key had a TTL before the change */
+    /* True if the key has a TTL, which the change does not restart. `previous` is then present. */
+    bool keeps_deadline;
     /* True if the change does not advance the store's revision. This applies only to changes of
      * leases. */
     bool keeps_revision;

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "wire/compression.h"
 #include "wire/limits.h"
 
@@ -17,7 +18,8 @@ enum err counter_parse(struct view text, int64_t *out)
 
     if (text.size > COUNTER_VALUE_MAX_BYTES)
         return ERR_INVALID;
-    (void)text_skip(&text, "\xef\xbb\xbf");
+    if (unicode_is_utf16(unicode_take_mark(&text)))
+        return ERR_INVALID;
     text = text_trim(text, " \t\r\n");
 
     const bool is_negative = text_skip(&text, "-");

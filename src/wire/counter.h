@@ -1,5 +1,5 @@
-/* counter.h -- a counter is a key whose value is a signed 64-bit integer in decimal. COMMAND_INCREMENT
- * adds to it.
+/* counter.h -- a counter is a key whose value is a signed 64-bit integer in decimal.
+ * COMMAND_INCREMENT adds to it.
  *
  * Every member must reach the same result, so the set of values that are numbers is part of the
  * store's format. */

@@ -582,6 +582,51 @@ START_TEST(an_increment_before_the_search_does_not_restart_a_long_time)
 }
 END_TEST
 
+/* The search would restart a short TTL, and miss a renewal that is not published yet. */
+START_TEST(a_counter_keeps_its_countdown_through_unlisted_changes)
+{
+    begin_with_counters();
+
+    const struct record first = increment(50000);
+    const raft_time deadline = m.now + countdowns_left_ms(&m.s, m.now, &first);
+    struct changes *unlisted = changes_new(first.revision + 1);
+
+    ck_assert(!expires_at(m.now + 10000));
+    unlisted->last = write_command((struct command){.op = COMMAND_ELAPSED});
+    unlisted->unlisted = unlisted->last;
+    countdowns_record_changes(&m.s, m.now, unlisted);
+    changes_unref(unlisted);
+
+    const struct record r = increment(50000);
+    ck_assert(!expires_at(m.now));
+    ck_assert_uint_eq(m.s.countdowns.search_at, 0);
+    ck_assert_uint_eq(countdowns_left_ms(&m.s, m.now, &r), deadline - m.now);
+    end();
+}
+END_TEST
+
+START_TEST(an_overdue_counter_is_deleted_before_other_expired_keys)
+{
+    bytes_auto_t steps = {.limit = BYTES_NO_LIMIT};
+    struct txn_step step;
+
+    begin_with_counters();
+    increment(1000);
+    set_many(10);
+    skip_time(1000 + COUNTDOWNS_SLOT_MS);
+    countdowns_expire(&m.s, m.now, 1, &steps); /* a deletion that is not proposed in time */
+    skip_time(60000);
+    increment(1000);
+    bytes_reset(&steps);
+    countdowns_expire(&m.s, m.now, 1, &steps);
+
+    struct view rest = bytes_view(&steps);
+    ck_assert(txn_take(&rest, &step));
+    ck_assert(view_equal(step.key, view_of_text("k")));
+    end();
+}
+END_TEST
+
 /* The search may have read the key before the increment. */
 START_TEST(a_search_that_finds_an_older_revision_keeps_that_of_the_increment)
 {
@@ -813,7 +858,8 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           an_older_key_counts_from_the_format_upgrade, a_logged_renewal_changes_nothing_but_the_start,
           a_renewal_is_logged_only_in_the_term_of_its_countdown, a_restored_key_counts_from_the_end_of_the_restore,
           the_counter_makes_up_for_the_time_of_a_full_disk, a_key_of_30_days_ends_although_the_member_restarts_daily,
-          an_increment_keeps_the_deadline, a_busy_counter_is_overdue_until_it_is_deleted,
+          an_increment_keeps_the_deadline, a_counter_keeps_its_countdown_through_unlisted_changes,
+          an_overdue_counter_is_deleted_before_other_expired_keys, a_busy_counter_is_overdue_until_it_is_deleted,
           a_set_gives_an_overdue_counter_its_full_time, an_increment_before_the_search_does_not_restart_a_long_time,
           a_search_that_finds_an_older_revision_keeps_that_of_the_increment,
           the_lists_of_changes_take_little_and_less_without_watches, a_long_list_of_changes_stays_until_another_comes,

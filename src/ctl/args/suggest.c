@@ -37,7 +37,6 @@ static const struct {
     {"set", "put"},
     {"write", "put"},
     {"incr", "increment"},
-    {"decrement", "increment"},
     {"cat", "get"},
     {"read", "get"},
     {"sync", "apply"},

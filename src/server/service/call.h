@@ -45,7 +45,8 @@ struct service_call {
     quota_set quotas;               /* CALL_WRITE: towards which it sets keys ... */
     quota_set full_quotas;          /* ... and those that have rejected it */
     unsigned format;                /* CALL_WRITE: that the cluster must have; 0: any */
-    bool increments;                /* CALL_WRITE: a COMMAND_INCREMENT, which also has the key below */
+    bool increments;                /* CALL_WRITE: a COMMAND_INCREMENT, of the key below */
+    bool awaits_expiry;             /* the last try has found that counter overdue */
     bool restricts_users;           /* so the reserve for deletes takes it */
     bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or no entry, for this reason */

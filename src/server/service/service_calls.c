@@ -8,6 +8,7 @@
  * The event loop has many calls open; service_write and service_get make one each and wait for it.
  * All of them share batches. */
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -265,7 +266,7 @@ static bool reads_records(const struct entry *e)
 
     CHECK(command_decode(entry_payload(e), &command) == 0);
     if (command.op != COMMAND_TXN)
-        return false;
+        return command.op == COMMAND_INCREMENT;
     while (txn_take(&command.value, &step)) {
         if (step.kind == TXN_READ && step.limit > 0)
             return true;
@@ -275,8 +276,8 @@ static bool reads_records(const struct entry *e)
     return false;
 }
 
-/* A read within a transaction is linearizable, and a comparison of values would make the members
- * apply different branches. Other writes continue, because they repair keys. */
+/* A read within a transaction is linearizable, and a comparison of values or an increment would
+ * have different results on the members. Other writes continue, because they repair keys. */
 static enum service_code may_read_records(const struct shared *s, const struct entry *e)
 {
     const enum service_code code = availability_for(s, USE_AGREED_DATA);
@@ -309,12 +310,13 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
-    if (c->increments && countdowns_is_overdue(s, call_key(c)))
-        return SERVICE_NOT_READY;
     if (quotas_full(s, c->quotas) != 0)
         return SERVICE_PREFIX_FULL; /* for now: see is_spared_by_quotas */
     if (!space_allows(s, c->entry->cost))
         return SERVICE_NO_SPACE;
+    c->awaits_expiry = c->increments && countdowns_is_overdue(s, call_key(c));
+    if (c->awaits_expiry)
+        return SERVICE_NOT_READY;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
     return SERVICE_OK;
 }
@@ -381,6 +383,7 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now)
     c->retried = c->phase == CALL_PAUSED;
     c->phase = CALL_TRYING;
     c->request.times = (struct request_times){};
+    c->awaits_expiry = false;
     if (!c->retried) {
         c->began = now;
         c->may_pause = true;
@@ -629,6 +632,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     }
     if (c->code == SERVICE_PREFIX_FULL)
         service_quotas_explain(n, c->full_quotas, r);
+    if (c->awaits_expiry)
+        snprintf(r->text, sizeof r->text, "the counter has expired, but is not deleted yet: try again");
     if (c->code == SERVICE_CONFLICT)
         call_explain_conflict(c, r);
     if (c->code == SERVICE_OK && !call_complete(n, c, value, r))

@@ -303,12 +303,22 @@ static void note_set(struct shared *s, raft_time now, const struct record *r, ra
     confirm(&s->countdowns, k, r->revision);
 }
 
-/* The key has a new revision, but the same deadline. */
-static void note_increment(struct shared *s, raft_time now, const struct record *r, raft_index holds_before)
+/* Returns a time in the slot that the expirer serves next, which is due. */
+static raft_time before_all_others(const struct countdowns *c, raft_time now)
 {
+    const raft_time due = MIN(c->next_tick * COUNTDOWNS_SLOT_MS, now);
+
+    return due - MIN(due, COUNTDOWNS_SLOT_MS);
+}
+
+/* The key has a new revision, but the same deadline. A countdown for the previous revision is right
+ * even if it is unconfirmed, and may have a renewal that the search would miss. */
+static void note_increment(struct shared *s, raft_time now, const struct key_change *change, raft_index holds_before)
+{
+    const struct record *r = &change->record;
     struct countdowns *c = &s->countdowns;
     struct countdown *k = find(c, record_name_of(r));
-    const bool is_known = k != NULL && !is_unconfirmed(c, k);
+    const bool is_known = k != NULL && (k->revision == change->previous.revision || !is_unconfirmed(c, k));
 
     if (is_known && !supersedes(c, r, k))
         return; /* the search has seen this change */
@@ -319,7 +329,7 @@ static void note_increment(struct shared *s, raft_time now, const struct record 
         k->state = COUNTDOWN_PROVISIONAL;
     } else {
         k = assign(s, k, now, r); /* its deletion has been proposed, and will fail */
-        make_overdue(c, k, now - MIN(now, COUNTDOWNS_SLOT_MS));
+        make_overdue(c, k, before_all_others(c, now));
     }
     k->holds_before = holds_before;
     confirm(c, k, r->revision);
@@ -350,7 +360,7 @@ void countdowns_record_changes(struct shared *s, raft_time now, const struct cha
     }
     while (changes->has_ttl && changes_next(changes, &at, &change)) {
         if (change.keeps_deadline) {
-            note_increment(s, now, &change.record, changes->last);
+            note_increment(s, now, &change, changes->last);
         } else if (change.record.ttl_ms != 0) {
             note_set(s, now, &change.record, changes->last);
         } else if (change.had_ttl) {
@@ -372,8 +382,6 @@ void countdowns_found(struct shared *s, raft_time now, struct view records)
     struct record r;
 
     CHECK(c->term != 0);
-    if (s->store.published < c->unlisted) /* they are outdated, and the search begins again */
-        return;
     while (record_take(&records, &r)) {
         const raft_time found_end = ttl_begins_at(s, now) + stored_left_ms(s, now, &r);
         struct countdown *k = find(c, record_name_of(&r));

@@ -127,7 +127,7 @@ void countdowns_free(void **trees);
 /* Starts and ends the countdowns of the keys in a list of applied changes. */
 void countdowns_record_changes(struct shared *s, raft_time now, const struct changes *changes);
 /* Starts countdowns for the records that the search has found in the store. `records` is a list
- * built with record_append. */
+ * built with record_append, from a store that has published countdowns.search_at. */
 void countdowns_found(struct shared *s, raft_time now, struct view records);
 /* Registers a renewal as waiting. From now on its key does not expire, provided that the renewal's
  * condition holds (T8). The call has no effect if the renewal is already waiting. */

@@ -266,10 +266,12 @@ static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
 {
     struct countdowns *c = &s->countdowns;
     const bool failed = j->err != 0 && j->err != ERR_NOT_FOUND;
+    const bool is_current = c->search_at == j->search; /* else the search begins again */
 
-    countdowns_found(s, now, bytes_view(&j->found));
+    if (is_current)
+        countdowns_found(s, now, bytes_view(&j->found));
     bytes_clear(&j->found);
-    if (j->err == ERR_NOT_FOUND && c->search_at == j->search)
+    if (j->err == ERR_NOT_FOUND && is_current)
         c->search_at = 0;
     if (j->err == ERR_CORRUPT)
         integrity_quarantine(s, "a record with a TTL is corrupt");

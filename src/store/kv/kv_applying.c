@@ -42,7 +42,7 @@ static void note_previous(const struct kv_applying *a, const struct record *old,
 {
     if (!record_exists(old) || old->is_lease)
         return;
-    if (a->changes->list.size + old->value.size <= KV_PREVIOUS_BYTES_MAX)
+    if (change->keeps_deadline || a->changes->list.size + old->value.size <= KV_PREVIOUS_BYTES_MAX)
         change->previous = *old;
     else
         change->lacks_previous = true;

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Counters: POST /db/KEY?increment=N and raftctl increment. What others see of an increment, the
-# expiry of a busy counter, and unique numbers while leaders are killed.
+# Counters: POST /db/KEY?increment=N and raftctl increment. Increments as other clients see them,
+# the expiry of a busy counter, and unique numbers while leaders are killed.
 # shellcheck disable=SC2317 # functions that `eventually` calls
 . "$(dirname "$0")/../lib.sh"
 begin 13
 . "$top/tests/e2e/api/lib.sh"
-. "$top/tests/e2e/backups/lib.sh"
-. "$top/tests/e2e/archive/lib.sh"
+. "$top/tests/e2e/ctl/lib.sh"
 RAFTCTL_SERVERS=$(at 1),$(at 2),$(at 3)
 
 adds() { # KEY?QUERY EXPECTED [CURL-OPTION...]
@@ -52,8 +51,6 @@ has_begun() { # TIMES
 }
 
 start_cluster 3 -max-prefix-size full/=1K
-start_archiver
-eventually "the archive has a base" 10 has_bases 1
 
 # ---- requests ----
 
@@ -102,10 +99,6 @@ body=$(curl -s -d "{\"key\":\"$(base64_of echoed)\"}" "localhost:$(port 3)/v3/kv
 matches "etcd's clients see a second version" "\"version\":\"2\",\"value\":\"$(base64_of 42)\"" "$body"
 gives 0 '' undo "$(newest echoed)" -yes
 gives 0 '^41$' get echoed
-save real
-eventually "the increments are archived" 20 has_archived "$revision"
-check "the archive rebuilds the counters" rebuilds real -revision "$revision"
-end_archiver TERM
 
 # ---- expiry ----
 

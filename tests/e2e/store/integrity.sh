@@ -91,6 +91,7 @@ for n in 1 2; do
     matches "the error is etcd's, with advice" '"code":15,.*corrupt cluster.*DATA CORRUPTION' "$body"
     answers POST $n /v3/kv/range 200 -d '{"key":"YQ==","serializable":true}'
     answers POST $n /v3/kv/txn 500 -d '{"success":[{"request_put":{"key":"Yg=="}},{"request_range":{"key":"YQ=="}}]}'
+    answers POST $n '/db/counter?increment=1' 503 -L
     answers POST $n /v3/kv/txn 500 -d '{"compare":[{"key":"YQ==","target":"VALUE"}],"success":[{"request_put":{"key":"Yg=="}}]}'
     answers POST $n /v3/kv/put 200 -d '{"key":"YQ=="}'
     answers POST $n /v3/kv/deleterange 200 -d '{"key":"YQ=="}'
