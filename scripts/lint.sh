@@ -137,7 +137,7 @@ lint_tsc() {
     local status=0
     has tsc || return 0
     [ -n "$(named '\.m?js$|\.mts$')" ] || return 0
-    tsc "${tsc_flags[@]}" --noEmit --target es2021 --lib es2021,dom,dom.iterable "${for_browser[@]}" || status=1
+    tsc "${tsc_flags[@]}" --noEmit --target es2024 --lib es2024,dom,dom.iterable "${for_browser[@]}" || status=1
     tsc_for_node --noEmit "${for_node[@]}" || status=1
     has_current_declarations || status=1
     return "$status"

@@ -22,6 +22,7 @@ console_files = \
 	src/console/icon.svg \
 	src/console/index.html \
 	src/console/json_fault.js \
+	src/console/key_facts.js \
 	src/console/key_panel.js \
 	src/console/keys_tab.js \
 	src/console/live.js \

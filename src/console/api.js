@@ -13,6 +13,7 @@ const TIMEOUT_MS = 35000; // a member ends a listing after 30 s
  * @typedef {object} Options
  * @property {string} [body] It makes the request a POST.
  * @property {string} [accept]
+ * @property {boolean} [needsLeader] HOME then forwards it; by default, if it is a POST.
  * @property {RequestCache} [cache]
  * @property {number} [timeoutMs]
  * @property {AbortSignal} [signal]
@@ -60,13 +61,14 @@ function refusal({status, headers}, text) {
  * @returns {Promise<T>} It throws a Failure.
  */
 export async function exchange(url, options, read) {
-  const {body, cache, signal, accept = 'application/json', timeoutMs = TIMEOUT_MS} = options;
+  const {body, needsLeader = body !== undefined, cache, signal} = options;
+  const {accept = 'application/json', timeoutMs = TIMEOUT_MS} = options;
   const connection = new AbortController(), end = () => connection.abort();
   const timer = setTimeout(end, signal?.aborted ? 0 : timeoutMs);
   /** @type {Record<string, string>} */
   const headers = {Accept: accept, 'X-Requested-With': 'raftd-console'}; // so a 401 asks for no password
   if (token) headers.Authorization = `Bearer ${token}`;
-  if (body !== undefined && url.startsWith(HOME)) headers['Raftd-Forward'] = '1';
+  if (needsLeader && url.startsWith(HOME)) headers['Raftd-Forward'] = '1';
   signal?.addEventListener('abort', end);
   try {
     const response = await fetch(url, {

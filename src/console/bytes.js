@@ -76,3 +76,10 @@ export const folderOf = key => key.slice(0, key.lastIndexOf('/') + 1);
 
 /** @type {(line: {value?: string, value_base64?: string}) => Bytes} Of a line of a listing. */
 export const valueOf = line => line.value === undefined ? atob(line.value_base64 ?? '') : fromText(line.value);
+
+/** @type {(names: Bytes[]) => Bytes} */
+export function commonPrefixOf(names) {
+  let common = names[0] ?? '';
+  for (const name of names) while (!name.startsWith(common)) common = common.slice(0, -1);
+  return common;
+}

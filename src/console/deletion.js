@@ -3,11 +3,12 @@ import {shown} from './bytes.js';
 import {keyList, openDialog} from './dialog.js';
 import {diffView} from './diff.js';
 import {el, fill, notice} from './dom.js';
+import {lastChangeOf} from './key_facts.js';
 import {count} from './words.js';
 import {countFolder, deleteFolder, deleteKey, readPair} from './writes.js';
 
 const NAMED_KEYS = 100;
-const WAY_BACK = 'You can undo this in History, except for keys with a TTL or a lease.';
+const WAY_BACK = 'You can undo this in History, except for keys with a lease.';
 
 /** @param {import('./writes.js').Pair} pair As its user has seen it. */
 export function confirmKeyDeletion(pair) {
@@ -15,9 +16,10 @@ export function confirmKeyDeletion(pair) {
   let seen = pair;
 
   /** @param {import('./writes.js').Pair} present */
-  function showConflict(present) {
+  async function showConflict(present) {
+    const lastChange = await lastChangeOf(present);
     dialog.tell(notice('warn', el('b', '', 'Not deleted: the key was changed concurrently.'),
-      diffView(pair.key, seen.value, present.value)));
+      lastChange && ` Written at ${lastChange}.`, diffView(pair.key, seen.value, present.value)));
     dialog.submit.textContent = 'Delete anyway';
     seen = present;
   }
@@ -26,7 +28,7 @@ export function confirmKeyDeletion(pair) {
     if (await deleteKey(seen)) return dialog.finish(`Deleted ${shown(pair.key)}`);
     const present = await readPair(pair.key);
     if (present.etag === 0) dialog.finish(`${shown(pair.key)} was already deleted`);
-    else showConflict(present);
+    else await showConflict(present);
   }
 
   dialog.body.append(keyList([pair.key], 1), el('p', 'soft', WAY_BACK));
@@ -34,7 +36,8 @@ export function confirmKeyDeletion(pair) {
 
 /** @param {import('./bytes.js').Bytes} folder */
 export function confirmFolderDeletion(folder) {
-  const dialog = openDialog(`Delete all keys in ${shown(folder)}?`, {label: 'Count again', kind: 'danger', run});
+  const dialog = openDialog(`Delete all keys in ${shown(folder)}?`,
+    {label: 'Count again', kind: 'danger', run, isWrite: () => counted.total > 0});
   let counted = {total: 0, seen: 0};
 
   /** @param {Awaited<ReturnType<typeof countFolder>>} found */

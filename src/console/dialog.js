@@ -7,6 +7,17 @@ import {number} from './words.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
+ * @typedef {object} Action
+ * @property {string} label
+ * @property {'primary' | 'danger'} kind
+ * @property {() => Promise<unknown>} run
+ * @property {() => boolean} [isWrite] Whether `run` would now send a write; by default it does.
+ * @property {string} [ifUnknown] The advice after a write whose outcome is unknown.
+ * @property {() => boolean} [mayLeave] Is called for Cancel and Escape. False keeps the dialogue open.
+ * @property {() => boolean} [isUnsaved] Whether closing the page would lose something.
+ */
+
+/**
  * @typedef {object} Dialog
  * @property {HTMLDialogElement} element
  * @property {HTMLElement} body
@@ -19,7 +30,8 @@ import {number} from './words.js';
  */
 
 const TOAST_MS = 5000;
-const OUTCOME_UNKNOWN = [NO_RESPONSE, 502, 503, 504];
+const UNAVAILABLE = 503, OUTCOME_UNKNOWN = [NO_RESPONSE, 502, UNAVAILABLE, 504];
+const RETRY_IS_SAFE = 'It is safe to retry: the change will not be applied twice.';
 
 let toastTimer = 0;
 
@@ -30,25 +42,50 @@ export function toast(text) {
   toastTimer = setTimeout(() => fill(byId('toast')), TOAST_MS);
 }
 
-/** @param {import('./api.js').Failure} failure */
-function explain(failure) {
-  if (!OUTCOME_UNKNOWN.includes(failure.status)) return notice('bad', failure.message);
-  const isFromRaftd = Boolean(failure.fields.error); // a proxy can fail after it has passed a write on
-  return notice('bad', failure.message, !isFromRaftd && ' The outcome is unknown.',
-    ' It is safe to retry: the change will not be applied twice.');
+/** @param {import('./api.js').Failure} failure Only raftd's own 503 promises that a write was not applied. */
+export const isOutcomeUnknown = ({status, fields}) =>
+  OUTCOME_UNKNOWN.includes(status) && !(status === UNAVAILABLE && fields.error);
+
+/** @type {(failure: import('./api.js').Failure, action: Action) => string | false} */
+function adviceAfterWrite(failure, action) {
+  if (isOutcomeUnknown(failure)) return ` The outcome is unknown. ${action.ifUnknown ?? RETRY_IS_SAFE}`;
+  return failure.status === UNAVAILABLE && ' It is safe to retry.';
 }
 
 /**
- * @param {string} title
- * @param {{label: string, kind: 'primary' | 'danger', run: () => Promise<unknown>}} action
- * @returns {Dialog}
+ * A write that has been sent cannot be recalled. So the dialogue stays, and takes no input, until
+ * the write has an outcome.
+ * @type {(title: string, action: Action) => Dialog}
  */
 export function openDialog(title, action) {
   const body = el('div', 'body'), message = el('div', {role: 'alert', tabindex: -1});
-  const submit = el('button', action.kind, action.label), cancel = button('Cancel', () => element.close());
-  const form = el('form', {}, el('h2', {id: 'dialog-title'}, title), message, body, el('footer', '', cancel, submit));
+  const submit = el('button', action.kind, action.label), cancel = button('Cancel', leave);
+  const progress = el('span', {role: 'status', class: 'soft'});
+  const form = el('form', {}, el('h2', {id: 'dialog-title'}, title), message, body,
+    el('footer', '', progress, cancel, submit));
   /** @type {HTMLDialogElement} */
-  const element = el('dialog', {'aria-labelledby': 'dialog-title', onclose: () => element.remove()}, form);
+  const element = el('dialog', {'aria-labelledby': 'dialog-title', oncancel: leave, onclose}, form);
+  const open = new AbortController(), {signal} = open;
+  let isWriting = false;
+
+  function onclose() {
+    open.abort();
+    element.remove();
+  }
+
+  /** @param {Event} event */
+  function leave(event) {
+    event.preventDefault();
+    if (!isWriting && (action.mayLeave?.() ?? true)) element.close();
+  }
+
+  /** @param {boolean} is */
+  function setWriting(is) {
+    isWriting = is;
+    body.inert = is;
+    cancel.disabled = is;
+    fill(progress, is && 'Sent. It can no longer be cancelled.');
+  }
 
   /** @param {Child} content */
   function tell(content) {
@@ -56,15 +93,18 @@ export function openDialog(title, action) {
     if (content) message.focus();
   }
 
-  /** @param {() => Promise<unknown>} work */
-  async function attempt(work) {
+  /** @type {(work: () => Promise<unknown>, isWrite?: boolean) => Promise<void>} */
+  async function attempt(work, isWrite = false) {
     if (form.hasAttribute('aria-busy')) return;
     form.setAttribute('aria-busy', 'true');
+    setWriting(isWrite);
     try {
       await work();
     } catch (error) {
-      tell(explain(asFailure(error)));
+      const failure = asFailure(error);
+      tell(notice('bad', failure.message, isWrite && adviceAfterWrite(failure, action)));
     } finally {
+      setWriting(false);
       form.removeAttribute('aria-busy');
     }
   }
@@ -80,11 +120,35 @@ export function openDialog(title, action) {
   submit.onclick = event => event.detail <= 1;
   form.onsubmit = event => {
     event.preventDefault();
-    if (!submit.disabled) attempt(action.run);
+    if (!submit.disabled) attempt(action.run, action.isWrite?.() ?? true);
   };
+  // Browsers do not let a page prevent the cancel event of a second Escape.
+  addEventListener('keydown', event => {
+    if (event.key === 'Escape' && !event.isComposing && element.isConnected) leave(event);
+  }, {signal});
+  addEventListener('beforeunload', event => action.isUnsaved?.() && event.preventDefault(), {signal});
   document.body.append(element);
   element.showModal();
   return {element, body, submit, cancel, tell, attempt, finish};
+}
+
+/**
+ * Takes the dialogues out of the page while nobody is signed in, except those with the class `stays`.
+ * @returns {(isSameUser: boolean) => void} Gives them back, with their drafts, only to the same user.
+ */
+export function suspendDialogs() {
+  const dialogs = [...document.querySelectorAll('dialog')].filter(dialog => !dialog.classList.contains('stays'));
+  for (const dialog of dialogs) dialog.remove();
+  return isSameUser => {
+    for (const dialog of dialogs.filter(each => each.open)) {
+      if (!isSameUser) {
+        dialog.close();
+        continue;
+      }
+      dialog.removeAttribute('open');
+      document.body.appendChild(dialog).showModal();
+    }
+  };
 }
 
 /** @type {(keys: import('./bytes.js').Bytes[], total: number) => HTMLElement} Some keys of so many. */

@@ -1,17 +1,20 @@
-// The difference between two values, line by line.
+// The difference between two values, line by line and then word by word. Whatever it leaves out is a
+// button that says so, and shows it.
 import {toText} from './bytes.js';
-import {el} from './dom.js';
+import {button, el} from './dom.js';
 import {masked} from './mask.js';
 import {needsMask} from './secrets.js';
 import {indent, isJson, toHex} from './value.js';
-import {count} from './words.js';
+import {count, number} from './words.js';
 
 /**
  * @typedef {import('./bytes.js').Bytes} Bytes
  * @typedef {{sign: '-' | '+' | ' ', text: string}} Line
  */
 
-const CONTEXT_LINES = 3, SHOWN_LINES = 100, SHOWN_CHARACTERS = 300;
+const CONTEXT_LINES = 3, SHOWN_LINES = 100, EXPANDED_LINES = 2000;
+const CONTEXT_CHARACTERS = 80, SHOWN_CHARACTERS = 2000, EXPANDED_CHARACTERS = 200000;
+const WORD = /[\p{L}\p{N}._-]{1,40}|[^]/gu;
 const TABLE_CELLS_MAX = 1000000; // beyond that, the lines between the first and last change are all replaced
 
 /** @type {(values: (Bytes | null)[]) => string[][]} In one form for both. */
@@ -25,20 +28,13 @@ function linesOf(values) {
   return forms.map((text, i) => values[i] === null ? [] : text.split('\n'));
 }
 
-/** @type {(a: ArrayLike<string>, b: ArrayLike<string>) => [head: number, tail: number]} */
+/** @type {(a: string[], b: string[]) => [head: number, tail: number]} */
 function commonEnds(a, b) {
   const most = Math.min(a.length, b.length);
   let head = 0, tail = 0;
   while (head < most && a[head] === b[head]) head++;
   while (head + tail < most && a[a.length - 1 - tail] === b[b.length - 1 - tail]) tail++;
   return [head, tail];
-}
-
-/** @type {(a: string, b: string) => [head: number, tail: number]} In characters. */
-function commonWords(a, b) {
-  const [words, others] = [a, b].map(text => text.match(/[\p{L}\p{N}]{1,20}|[^]/gu) ?? []);
-  const [head, tail] = commonEnds(words, others);
-  return [words.slice(0, head).join('').length, words.slice(words.length - tail).join('').length];
 }
 
 /** @type {(sign: Line['sign'], texts: string[]) => Line[]} */
@@ -74,45 +70,115 @@ function compare(a, b) {
     ...signed(' ', a.slice(a.length - tail))];
 }
 
-/** @param {string} text */
-const beginningOf = text =>
-  (text.length > SHOWN_CHARACTERS ? text.slice(0, SHOWN_CHARACTERS) + '…' : text).replace(/\r/g, '␍');
-/** @param {string} text */
-const endOf = text => text.length > SHOWN_CHARACTERS ? '…' + text.slice(-SHOWN_CHARACTERS) : text;
-
-/** @type {(lines: Line[], i: number) => Line | undefined} Its other version, if one line replaces one. */
-function counterpart(lines, i) {
-  const first = lines[i].sign === '-' ? i : i - 1;
-  const [before, old, fresh, after] = [-1, 0, 1, 2].map(offset => lines[first + offset]);
-  if (old?.sign !== '-' || fresh?.sign !== '+' || before?.sign === '-' || after?.sign === '+') return undefined;
-  return lines[i] === old ? fresh : old;
+/** @type {(label: string, kind: string, content: () => (Node | string)[]) => HTMLElement} */
+function expander(label, kind, content) {
+  return button(label, event => {
+    // `fill` may have moved this handler to an older button.
+    const self = /** @type {HTMLElement} */ (event.currentTarget);
+    /** @type {HTMLElement | null} */ (self.closest('.diff'))?.focus({preventScroll: true});
+    self.replaceWith(...content());
+  }, `gap ${kind}`);
 }
 
-/** @type {(lines: Line[], i: number) => HTMLElement} */
-function lineView(lines, i) {
-  const {sign, text} = lines[i], other = counterpart(lines, i);
-  const [head, tail] = other ? commonWords(text, other.text) : [0, 0];
-  const parts = head + tail === 0 ? [beginningOf(text)] : [endOf(text.slice(0, head)),
-    el('mark', '', beginningOf(text.slice(head, text.length - tail))), beginningOf(text.slice(text.length - tail))];
-  const tag = /** @type {const} */ ({'-': 'del', '+': 'ins', ' ': 'div'})[sign];
-  return el(tag, {'data-sign': sign === '-' ? '−' : sign}, ...parts);
+// ---- within a line ----
+
+/** @type {(text: string, at: number) => [string, string]} It does not divide a surrogate pair. */
+function split(text, at) {
+  const end = /[\udc00-\udfff]/.test(text.charAt(at)) ? at + 1 : at;
+  return [text.slice(0, end), text.slice(end)];
+}
+
+/** @type {(text: string, limit: number, kind: 'changed' | 'unchanged') => (Node | string)[]} */
+function beginningOf(text, limit, kind) {
+  const [visible, rest] = split(text, limit);
+  if (rest === '') return [visible];
+  const label = `${number(rest.length)} more ${kind} characters`;
+  return [visible, expander(label, kind, () => beginningOf(rest, EXPANDED_CHARACTERS, kind))];
+}
+
+/** @type {(text: string) => (Node | string)[]} */
+function endsOf(text) {
+  if (text.length <= 3 * CONTEXT_CHARACTERS) return [text];
+  const [front, end] = split(text, text.length - CONTEXT_CHARACTERS);
+  return [...beginningOf(front, CONTEXT_CHARACTERS, 'unchanged'), end];
+}
+
+/** @type {(words: Line[], sign: Line['sign']) => Line[]} The runs of one version of a line. */
+function runsOf(words, sign) {
+  /** @type {Line[]} */
+  const runs = [];
+  for (const word of words.filter(each => each.sign === sign || each.sign === ' ')) {
+    const last = runs.at(-1);
+    if (last?.sign === word.sign) last.text += word.text;
+    else runs.push({...word});
+  }
+  return runs;
+}
+
+/** @type {(line: Line, other?: Line) => Line[]} `other` is the line that replaces it, or that it replaces. */
+function partsOf(line, other) {
+  if (!other) return [line];
+  const [old, fresh] = line.sign === '-' ? [line, other] : [other, line];
+  return runsOf(compare(old.text.match(WORD) ?? [], fresh.text.match(WORD) ?? []), line.sign);
+}
+
+/** @type {(line: Line, other?: Line) => HTMLElement} */
+function lineView(line, other) {
+  const parts = partsOf(line, other), tag = /** @type {const} */ ({'-': 'del', '+': 'ins', ' ': 'div'})[line.sign];
+  const view = el(tag, {'data-sign': line.sign === '-' ? '−' : line.sign});
+  for (const part of parts) {
+    const text = part.text.replace(/\r/g, '␍');
+    if (part.sign === ' ') view.append(...endsOf(text));
+    else view.append(el(parts.length > 1 ? 'mark' : 'span', '', ...beginningOf(text, SHOWN_CHARACTERS, 'changed')));
+  }
+  return view;
+}
+
+// ---- lines ----
+
+/** @type {(lines: Line[]) => Map<Line, Line>} In each change, the nth new line replaces the nth old line. */
+function counterpartsIn(lines) {
+  const pairs = new Map();
+  for (let end = 0; end < lines.length; end++) {
+    const begin = end;
+    while (end < lines.length && lines[end].sign !== ' ') end++;
+    const {'-': olds = [], '+': news = []} = Object.groupBy(lines.slice(begin, end), line => line.sign);
+    olds.slice(0, news.length).forEach((old, i) => pairs.set(old, news[i]).set(news[i], old));
+  }
+  return pairs;
 }
 
 /** @type {(before: Bytes | null, after: Bytes | null) => HTMLElement} */
 function linesView(before, after) {
-  const [a, b] = linesOf([before, after]), lines = compare(a, b), view = el('div', 'diff');
+  const [a, b] = linesOf([before, after]), lines = compare(a, b), counterparts = counterpartsIn(lines);
   /** @param {number} i */
   const isNearChange = i =>
     lines.slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1).some(line => line.sign !== ' ');
-  let next = 0; // the first line that is neither shown nor counted
-  for (let i = 0; i < lines.length && view.childElementCount < SHOWN_LINES; i++) {
-    if (!isNearChange(i)) continue;
-    if (i > next) view.append(el('div', 'gap', count(i - next, 'unchanged line')));
-    view.append(lineView(lines, i));
-    next = i + 1;
+
+  /** @type {(begin: number, end: number) => HTMLElement[]} */
+  function unchanged(begin, end) {
+    if (begin === end) return [];
+    const stop = Math.min(end, begin + EXPANDED_LINES);
+    return [expander(count(end - begin, 'unchanged line'), 'unchanged',
+      () => [...lines.slice(begin, stop).map(line => lineView(line)), ...unchanged(stop, end)])];
   }
-  if (next < lines.length) view.append(el('div', 'gap', count(lines.length - next, 'more line')));
-  return view;
+
+  /** @type {(begin: number, limit: number) => HTMLElement[]} */
+  function changes(begin, limit) {
+    const views = [];
+    let next = begin; // the first line that is neither shown nor counted
+    for (let i = begin; i < lines.length && views.length < limit; i++) {
+      if (!isNearChange(i)) continue;
+      views.push(...unchanged(next, i), lineView(lines[i], counterparts.get(lines[i])));
+      next = i + 1;
+    }
+    const hidden = lines.slice(next).filter(line => line.sign !== ' ').length;
+    if (hidden === 0) return [...views, ...unchanged(next, lines.length)];
+    const label = `${count(hidden, 'more changed line')} not shown`;
+    return [...views, expander(label, 'changed', () => changes(next, EXPANDED_LINES))];
+  }
+
+  return el('div', {class: 'diff', tabindex: -1}, ...changes(0, SHOWN_LINES));
 }
 
 /** @type {(key: Bytes, before: Bytes | null, after: Bytes | null) => HTMLElement} null: the key does not exist. */

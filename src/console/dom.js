@@ -84,7 +84,7 @@ const ICONS = {
 export const icon = name =>
   svg('svg', {class: `icon icon-${name}`, viewBox: '0 0 16 16', 'aria-hidden': 'true'}, svg('path', {d: ICONS[name]}));
 
-/** @type {(label: string, onclick: () => unknown, kind?: string) => HTMLButtonElement} */
+/** @type {(label: string, onclick: (event: Event) => unknown, kind?: string) => HTMLButtonElement} */
 export const button = (label, onclick, kind) => el('button', {type: 'button', class: kind, onclick}, label);
 
 /** @type {(tone: Tone, ...children: Child[]) => HTMLElement} */
@@ -105,7 +105,7 @@ export const factList = facts => el('dl', 'facts',
  * @template {string} Name
  * @param {string} label
  * @param {Name[]} names
- * @param {Name} chosen
+ * @param {Name | undefined} chosen
  * @param {(name: Name) => unknown} choose
  */
 export const choice = (label, names, chosen, choose) => el('div', {class: 'choice', role: 'group', 'aria-label': label},

@@ -4,12 +4,13 @@ import {openDialog} from './dialog.js';
 import {diffView} from './diff.js';
 import {button, choice, el, fill, notice} from './dom.js';
 import {jsonFault} from './json_fault.js';
-import {dots, maskButton} from './mask.js';
+import {lastChangeOf, ttlChange} from './key_facts.js';
+import {dots, maskButton, masked} from './mask.js';
 import {go} from './route.js';
 import {needsMask} from './secrets.js';
 import {mayWrite, user} from './session.js';
 import {findProblem} from './syntax.js';
-import {indent, isJson, looksLikeJson, toHex} from './value.js';
+import {formsOf, indent, isJson, looksLikeJson, toHex, valueView} from './value.js';
 import {count, size} from './words.js';
 import {readPair, writeKey} from './writes.js';
 
@@ -144,12 +145,23 @@ function syntaxWarning({heading, message, isCertain}, field) {
 const isResultOf = (write, present) =>
   present.etag !== 0 && present.value === write.value && (present.ttl ?? 0) === write.ttl;
 
-/** @type {(original: Pair, present: Pair) => HTMLElement} */
-function conflictWarning(original, present) {
+/** @type {(original: Pair, present: Pair, lastChange: string) => HTMLElement} */
+function conflictWarning(original, present, lastChange) {
   let reason = 'the key was changed concurrently';
   if (present.etag === 0) reason = 'the key was deleted concurrently';
   else if (original.etag === 0) reason = 'this key already exists';
-  return notice('warn', el('b', '', `Not saved: ${reason}.`));
+  const verb = present.etag === 0 ? 'Deleted' : 'Written';
+  return notice('warn', el('b', '', `Not saved: ${reason}.`), lastChange && ` ${verb} at ${lastChange}.`);
+}
+
+/** @type {(original: Pair, present: Pair) => HTMLElement} What an overwrite would replace. */
+function otherValueView(original, {key, value}) {
+  const whole = () => el('div', 'field', ...valueView(value, formsOf(value)[0]));
+  return el('div', {id: 'other', class: 'field'},
+    original.etag !== 0 && el('p', '', 'Changed by others while you were editing:'),
+    original.etag !== 0 && diffView(key, original.value, value),
+    el('details', 'differences', el('summary', '', 'The value that is stored now'),
+      needsMask(key, value) ? masked(key, whole) : whole()));
 }
 
 /** @type {(original: Pair, write: Write) => string} */
@@ -159,62 +171,57 @@ function confirmLabel(original, write) {
   return write.old.etag === 0 ? 'Recreate' : 'Overwrite';
 }
 
-/** @param {number | undefined} seconds */
-const ttlText = seconds => seconds ? count(seconds, 'second') : 'none';
+/** @type {(original: Pair, write: Write) => string[]} Some may be empty. */
+function expiryNotes(original, {old, ttl}) {
+  if (old.leaseTtl) return ['The key keeps its lease.'];
+  const leaseIsGone = original.leaseTtl ? 'The key no longer has its lease, and does not get it back.' : '';
+  const change = ttlChange(old.ttl, ttl);
+  if (ttl === 0) return [leaseIsGone, change, leaseIsGone || change ? 'The key will never expire.' : ''];
+  const verb = old.ttl ? 'restarts' : 'starts';
+  return [leaseIsGone, change, `Saving ${verb} the TTL: the key will expire ${count(ttl, 'second')} later.`];
+}
 
-/** @type {(write: Write) => import('./dom.js').Child[]} */
-const reviewView = ({old, value, ttl}) => [
-  el('p', '', old.etag === 0 ? 'Saving creates ' : 'Saving makes these changes to ', el('b', 'mono', shown(old.key)),
-    old.etag === 0 ? ':' : ` (revision ${old.etag}):`),
-  diffView(old.key, old.etag === 0 ? null : old.value, value),
-  ttl !== (old.ttl ?? 0) && el('p', '', `TTL: ${ttlText(old.ttl)} → ${ttlText(ttl)}`),
-];
-
-/**
- * Makes Cancel and Escape go back a step if they can, and otherwise ask before they discard changes.
- * @type {(dialog: import('./dialog.js').Dialog, isChanged: () => boolean, goBack: () => boolean) => void}
- */
-function guardDraft({element, cancel}, isChanged, goBack) {
-  const open = new AbortController(), {signal} = open;
-  /** @param {Event} event */
-  function leave(event) {
-    event.preventDefault();
-    if (goBack()) return;
-    if (!isChanged() || confirm('Discard your changes?')) element.close();
-  }
-
-  cancel.onclick = leave;
-  element.addEventListener('close', () => open.abort());
-  element.addEventListener('cancel', leave);
-  // Browsers do not let a page prevent the cancel event of a second Escape.
-  addEventListener('keydown', event => event.key === 'Escape' && !event.isComposing && leave(event), {signal});
-  addEventListener('beforeunload', event => isChanged() && event.preventDefault(), {signal});
+/** @type {(original: Pair, write: Write) => import('./dom.js').Child[]} */
+function reviewView(original, write) {
+  const {old, value} = write;
+  return [
+    old.etag !== 0 && old.etag !== original.etag && otherValueView(original, old),
+    el('p', '', old.etag === 0 ? 'Saving creates ' : 'Saving makes these changes to ', el('b', 'mono', shown(old.key)),
+      old.etag === 0 ? ':' : ` (revision ${old.etag}):`),
+    el('div', {id: 'own'}, diffView(old.key, old.etag === 0 ? null : old.value, value)),
+    ...expiryNotes(original, write).map(note => note && el('p', '', note)),
+  ];
 }
 
 /**
  * @param {Pair} pair The key as its user has seen it. If it does not exist, its name can be changed.
  * @param {Bytes} [draft]
+ * @param {number} [draftTtl] For a key with a lease, it is offered if the key loses that lease.
  */
-export function editKey(pair, draft = pair.value) {
+export function editKey(pair, draft = pair.value, draftTtl = pair.ttl ?? pair.leaseTtl) {
   const isNew = pair.etag === 0, field = valueField(pair, draft);
   const name = el('input', {id: 'key', class: 'mono', value: shown(pair.key), required: true, readonly: !isNew,
     autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false'});
-  const ttl = el('input', {id: 'ttl', type: 'number', min: 1, max: TTL_MAX_S, value: pair.ttl, placeholder: 'never'});
-  const fields = [el('div', 'field', el('label', {for: 'key'}, 'Key'), name), field.element,
-    pair.leaseTtl ? el('p', 'soft', 'The key keeps its lease.') :
-      el('div', 'row', el('label', {for: 'ttl'}, 'Expires after'), ttl, el('span', 'soft', 'seconds'))];
+  const ttl = el('input', {id: 'ttl', type: 'number', min: 1, max: TTL_MAX_S, value: draftTtl, placeholder: 'never'});
+  const fields = () => [el('div', 'field', el('label', {for: 'key'}, 'Key'), name), field.element,
+    seen.leaseTtl ? el('p', 'soft', 'The key keeps its lease.') :
+      el('div', 'row', el('label', {for: 'ttl'}, 'Expires after'), ttl, el('span', 'soft', 'seconds from saving'))];
   const review = el('div', {id: 'review', class: 'field', tabindex: -1});
-  const dialog = openDialog(isNew ? 'New key' : 'Edit key',
-    {label: 'Save…', kind: 'primary', run: async () => pending ? save(pending) : propose()});
-  let seen = pair;
+  const isUnsaved = () => field.read() !== draft;
+  const dialog = openDialog(isNew ? 'New key' : 'Edit key', {
+    label: 'Save…', kind: 'primary', run: async () => pending ? save(pending) : propose(),
+    isWrite: () => pending !== null, isUnsaved,
+    mayLeave: () => !goBack() && (!isUnsaved() || confirm('Discard your changes?')),
+  });
+  let seen = pair, lastChange = '';
   /** @type {Write | null} The write under review; null while the user is editing. */
   let pending = null;
 
   /** @param {Write | null} write */
   function showStep(write) {
     pending = write;
-    if (write) fill(review, ...reviewView(write));
-    dialog.body.replaceChildren(...write ? [review] : fields);
+    if (write) review.replaceChildren(el('div', 'field', ...reviewView(pair, write)));
+    dialog.body.replaceChildren(...write ? [review] : fields());
     dialog.tell(null);
     dialog.cancel.textContent = write ? 'Back' : 'Cancel';
     dialog.submit.textContent = write ? confirmLabel(pair, write) : 'Save…';
@@ -223,7 +230,7 @@ export function editKey(pair, draft = pair.value) {
 
   /** @param {Write} write */
   function showReview(write) {
-    const warnings = [write.old.etag !== pair.etag && conflictWarning(pair, write.old),
+    const warnings = [write.old.etag !== pair.etag && conflictWarning(pair, write.old, lastChange),
       write.problem && syntaxWarning(write.problem, field)];
     showStep(write);
     if (warnings.some(Boolean)) dialog.tell(el('div', '', ...warnings));
@@ -248,7 +255,12 @@ export function editKey(pair, draft = pair.value) {
     const old = key === seen.key ? seen : {key, value: '', etag: 0};
     const problem = await findProblem(old, value);
     const hasTypedMore = typed(name.value) !== key || field.read() !== value;
-    if (!hasTypedMore) showReview({old, value, ttl: Number(ttl.value), problem});
+    if (!hasTypedMore) showReview({old, value, ttl: old.leaseTtl ? 0 : Number(ttl.value), problem});
+  }
+
+  async function showConflict() {
+    lastChange = await lastChangeOf(seen);
+    await propose();
   }
 
   /** @type {Write | null} */
@@ -260,7 +272,7 @@ export function editKey(pair, draft = pair.value) {
     lastSent = write;
     if (!await writeKey(write.old, write.value, write.ttl)) {
       seen = await readPair(key);
-      if (!(isRetry && isResultOf(write, seen))) return propose();
+      if (!(isRetry && isResultOf(write, seen))) return showConflict();
     }
     dialog.finish(`Saved ${shown(key)}`);
     if (isNew) go('keys', {prefix: folderOf(key), key});
@@ -272,7 +284,6 @@ export function editKey(pair, draft = pair.value) {
     event.preventDefault();
     if (!event.repeat) dialog.submit.click();
   };
-  guardDraft(dialog, () => field.read() !== draft, goBack);
   showStep(null);
   name.setSelectionRange(name.value.length, name.value.length);
   (isNew ? name : field).focus();

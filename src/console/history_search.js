@@ -1,5 +1,5 @@
 // The search of the tab History: its address, its form, and its parameters for a member.
-import {shown, typed} from './bytes.js';
+import {commonPrefixOf, shown, typed} from './bytes.js';
 import {button, el} from './dom.js';
 import {go} from './route.js';
 
@@ -12,7 +12,7 @@ import {go} from './route.js';
 /** @type {[field: 'created' | 'changed' | 'deleted' | 'expired', tone: import('./dom.js').Tone][]} */
 export const KINDS = [['created', 'good'], ['changed', 'warn'], ['deleted', 'bad'], ['expired', 'plain']];
 
-const MINUTE_MS = 60000;
+const SECOND_MS = 1000, MINUTE_MS = 60000;
 
 /** @type {(parameters: import('./route.js').Parameters) => Search} Further prefixes are prefix2, prefix3, … */
 export function searchOf(parameters) {
@@ -29,15 +29,19 @@ export const addressOf = ({key, prefixes, filter}) => ({
   key, ...Object.fromEntries(prefixes.map((prefix, i) => [i === 0 ? 'prefix' : `prefix${i + 1}`, prefix])), ...filter,
 });
 
+/** @type {(time: string | undefined, ms: number) => string | undefined} Only a whole second, as the form has it. */
+const shifted = (time, ms) =>
+  time?.endsWith('.000Z') && Date.parse(time) > 0 ? new Date(Date.parse(time) + ms).toISOString() : time;
+
+/** @type {(filter: Filter) => Filter} Rows show whole seconds, so each bound includes all of its second. */
+export const queryOf = filter =>
+  ({...filter, since: shifted(filter.since, -1), until: shifted(filter.until, SECOND_MS - 1)});
+
 /** @param {Search} search */
 export const isFiltered = search => Object.values(search.filter).some(Boolean);
 
 /** @type {(search: Search) => Bytes} The longest prefix that all its keys have. */
-export function commonPrefix({key, prefixes}) {
-  let common = key ?? prefixes[0] ?? '';
-  while (prefixes.some(prefix => !prefix.startsWith(common))) common = common.slice(0, -1);
-  return common;
-}
+export const commonPrefix = ({key, prefixes}) => key ?? commonPrefixOf(prefixes);
 
 /** @type {(time?: string) => string} For a field, in the browser's time zone; empty unless it is a time. */
 function localTime(time) {

@@ -1,11 +1,12 @@
 // The tab History: the revisions that have changed a key or prefixes, each with its differences.
 import {ask, asFailure, parseLines} from './api.js';
-import {decode, encode, shown, valueOf} from './bytes.js';
+import {decode, shown, valueOf} from './bytes.js';
 import {toast} from './dialog.js';
 import {diffView} from './diff.js';
 import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {editKey} from './editor.js';
-import {KINDS, addressOf, commonPrefix, isFiltered, searchForm, searchOf} from './history_search.js';
+import {KINDS, addressOf, commonPrefix, isFiltered, queryOf, searchForm, searchOf} from './history_search.js';
+import {keyInPath, ttlChange} from './key_facts.js';
 import {keepFresh, onRefresh} from './live.js';
 import {isReached, members, readUrl} from './members.js';
 import {link} from './route.js';
@@ -20,7 +21,7 @@ import {readPair} from './writes.js';
  * @typedef {{lines: any[], next?: string, index: number}} Page
  * @typedef {{revision: number, time: string, user?: string, client?: string, key: string,
  *   created: number, changed: number, deleted: number, expired: number}} Summary
- * @typedef {{value?: string, value_base64?: string}} Valued
+ * @typedef {{value?: string, value_base64?: string, ttl?: number}} Valued
  * @typedef {Valued & {key: string, deleted?: boolean, previous?: Valued, previous_compacted?: boolean}} Change
  */
 
@@ -29,8 +30,8 @@ const SEARCH_REQUESTS = 8; // for one page; a member ends each after a part of t
 
 /** @type {(search: Search, parameters: import('./route.js').Parameters, signal: AbortSignal) => Promise<Page>} */
 async function readHistory({key, prefixes, filter}, parameters, signal) {
-  const path = 'history/' + encode(key ?? '').replace(/\//g, '%2F');
-  const response = await ask(readUrl(path, {prefix: prefixes, ...filter, ...parameters}), {signal});
+  const path = 'history/' + keyInPath(key ?? '');
+  const response = await ask(readUrl(path, {prefix: prefixes, ...queryOf(filter), ...parameters}), {signal});
   const lines = parseLines(response.text);
   return {lines: lines.filter(line => !line.next), next: lines.find(line => line.next)?.next, index: response.index};
 }
@@ -47,20 +48,22 @@ async function readSummaries(search, before, signal) {
   return page;
 }
 
-/** @type {(key: Bytes, value: Bytes) => Promise<void>} */
-const restore = (key, value) =>
-  readPair(key).then(present => editKey(present, value), error => toast(asFailure(error).message));
+/** @type {(key: Bytes, old: Valued) => Promise<void>} A key that is gone gets its old TTL, too. */
+const restore = (key, old) => readPair(key).then(
+  present => editKey(present, valueOf(old), present.etag === 0 ? old.ttl : undefined),
+  error => toast(asFailure(error).message));
 
 /** @param {Change} change */
 function changeView(change) {
-  const key = decode(change.key);
-  const before = change.previous ? valueOf(change.previous) : null, after = change.deleted ? null : valueOf(change);
+  const key = decode(change.key), {previous} = change;
+  const expiry = !change.deleted && ttlChange(previous?.ttl, change.ttl);
+  const before = previous ? valueOf(previous) : null, after = change.deleted ? null : valueOf(change);
   return el('div', 'change',
     el('div', 'row', el('a', {class: 'mono', href: link('keys', {key})}, shown(key)), el('span', 'spacer'),
-      before !== null && mayWrite(key) && button('Restore old value…', () => restore(key, before), 'quiet')),
+      previous && mayWrite(key) && button('Restore old value…', () => restore(key, previous), 'quiet')),
     change.previous_compacted && el('p', 'soft', `The key was ${change.deleted ? 'deleted' : 'changed'}. ` +
       'etcd had compacted its old value, so an undo skips it.'),
-    (before !== null || after !== null) && diffView(key, before, after));
+    (before !== null || after !== null) && diffView(key, before, after), expiry && el('p', '', expiry));
 }
 
 /**

@@ -69,6 +69,14 @@ function keyRowParts(place, item, revealed) {
   ];
 }
 
+/** @param {Place} place A member searches only after the prefix, but a user may type a longer name. */
+function soughtText({prefix, search}) {
+  if (!search) return undefined;
+  const ends = prefix.split('/').map((_, i, parts) => parts.slice(i).join('/'));
+  const repeated = ends.find(end => search.toLowerCase().startsWith(end.toLowerCase()));
+  return search.slice(repeated?.length);
+}
+
 /** @param {Place} place */
 function nothingFound({prefix, search, after}) {
   if (after) return emptyState('No more keys');
@@ -133,8 +141,8 @@ export function keysTab(root) {
     const revealed = new Set();
     let shownUpTo = Infinity;
     return async () => {
-      const response = await ask(readUrl('db/', {prefix, after, contains: search, folders: search ? undefined : '1',
-        limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
+      const response = await ask(readUrl('db/', {prefix, after, contains: soughtText(place),
+        folders: search ? undefined : '1', limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
       /** @type {Page} */
       const page = parse(response.text);
       const folders = page.items.flatMap(item => 'folder' in item ? folderRow(place, decode(item.folder)) : []);

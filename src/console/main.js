@@ -3,6 +3,7 @@ import {activityTab} from './activity_tab.js';
 import {backupsTab} from './backups_tab.js';
 import {shown} from './bytes.js';
 import {clusterTab} from './cluster_tab.js';
+import {suspendDialogs} from './dialog.js';
 import {button, byId, el, fill, notice} from './dom.js';
 import {eventsTab} from './events_tab.js';
 import {problems, verdict} from './health.js';
@@ -96,7 +97,9 @@ async function runSession() {
 async function run() {
   addEventListener('keydown', focusSearch);
   while (!signingOut.signal.aborted) {
+    const formerUser = user.name, resumeDialogs = suspendDialogs();
     await signIn(main, cluster.rejection);
+    resumeDialogs(user.name === formerUser);
     await runSession();
     delete main.dataset.tab;
     for (const id of ['tabs', 'state', 'user', 'banner']) fill(byId(id));

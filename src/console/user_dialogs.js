@@ -1,9 +1,9 @@
 // The dialogues that change users, and the one that enables or disables authentication. The members judge names,
 // permissions and rate limits, so these send what was typed.
-import {Failure, asFailure} from './api.js';
+import {Failure, HOME, askJson, asFailure} from './api.js';
 import {decode, encode, shown, typed} from './bytes.js';
-import {openDialog} from './dialog.js';
-import {el, fill} from './dom.js';
+import {isOutcomeUnknown, openDialog} from './dialog.js';
+import {button, el, fill} from './dom.js';
 import {setToken, token} from './session.js';
 import {moment} from './words.js';
 import {postToLeader} from './writes.js';
@@ -83,18 +83,32 @@ async function issueToken(path, body) {
 /** @type {(issued: Issued, remark: string) => void} */
 function showToken(issued, remark) {
   const {name, token: secret} = issued, expiry = expiryOf(issued);
-  const dialog = openDialog(`Token for ${nameOf(name)}`,
-    {label: 'I have saved it', kind: 'primary', run: async () => dialog.element.close()});
-  const field = input('new-token', secret, {readonly: true});
+  const dialog = openDialog(`Token for ${nameOf(name)}`, {
+    label: 'I have saved it', kind: 'primary', run: async () => dialog.element.close(),
+    isWrite: () => false, mayLeave: () => false, isUnsaved: () => true,
+  });
+  // The Enter that has asked for the token may come twice.
+  const field = input('new-token', secret, {readonly: true, onkeydown: event => event.key !== 'Enter'});
+  const outcome = el('span', {role: 'status', class: 'soft'});
+
+  // navigator.clipboard exists only for localhost and https.
+  function copy() {
+    field.select();
+    fill(outcome, document.execCommand('copy') ? 'Copied.' : 'The browser denied clipboard access.');
+  }
+
   present(dialog, labelled('Token', field, `It is shown only once: the cluster stores only its hash. ${remark}`),
+    el('div', 'row', button('Copy', copy), outcome),
     el('p', '', expiry ? `It expires at ${moment(new Date(expiry))}.` : 'It does not expire.'));
+  dialog.element.classList.add('stays'); // its user may need it to sign in again
   dialog.cancel.hidden = true; // the token counts already
   field.select();
 }
 
 /** @param {() => unknown} changed */
 export function addUser(changed) {
-  const dialog = openDialog('Add a user', {label: 'Add', kind: 'primary', run});
+  const dialog = openDialog('Add a user', {label: 'Add', kind: 'primary', run,
+    ifUnknown: 'If the user appears in the list, its token is lost: remove the user, and add it again.'});
   const name = input('name', '', {required: true}), rights = input('rights');
   const lifetime = lifetimeFields(1, 'never', 'The user remains after its token has expired.');
 
@@ -109,20 +123,47 @@ export function addUser(changed) {
   present(dialog, labelled('Name', name), labelled('Permissions', rights, ABOUT_PERMISSIONS), lifetime.element);
 }
 
-/** @type {UserDialog} It grants before it revokes, so that no request fails in between. */
+/** @type {(name: string) => Promise<string[]>} */
+async function permissionsOf(name) {
+  /** @type {{users: User[]}} */
+  const {users} = await askJson(`${HOME}users`);
+  return users.find(user => user.name === name && user.source === 'store')?.rights ?? [];
+}
+
+/** @type {(all: string[], others: string[]) => string[]} */
+const without = (all, others) => all.filter(permission => !others.includes(permission));
+
+/**
+ * Takes back a grant after the revocation that belongs to it has failed.
+ * @type {(name: string, granted: string[], failure: Failure) => Promise<Failure>} It returns what to tell.
+ */
+async function takeBack(name, granted, failure) {
+  if (granted.length === 0) return failure;
+  const isUndone = !isOutcomeUnknown(failure) &&
+    await post('revoke', {name, rights: granted}).then(() => true, () => false);
+  const state = isUndone ? 'Nothing was changed.' : `But this part was saved: the grant of ${granted.join(' ')}.`;
+  return new Failure(failure.status, `${failure.message} ${state}`, failure.fields);
+}
+
+/** @type {UserDialog} It grants before it revokes, so that no request of the user fails in between. */
 export function editPermissions({name, rights, roles}, changed) {
   const dialog = openDialog(`Permissions for ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
   const field = input('rights', rights.join(' '));
 
   async function run() {
-    const wanted = permissionsIn(field);
-    const granted = wanted.filter(permission => !rights.includes(permission));
+    const wanted = permissionsIn(field), added = without(wanted, rights);
+    const held = await permissionsOf(name); // an earlier attempt may have done a part
     // The response has them as the list spells them: a permission in another spelling is not revoked.
-    const kept = granted.length > 0 ? [...wanted, ...(await post('grant', {name, rights: granted})).rights] : wanted;
-    const revoked = rights.filter(permission => !kept.includes(permission));
-    const last = revoked.length > 0 ? await post('revoke', {name, rights: revoked}) : {};
-    dialog.finish(last.notice ?? `Saved the permissions for ${nameOf(name)}`);
-    changed();
+    const granted = added.length > 0 ? (await post('grant', {name, rights: added})).rights : [];
+    const revoked = without(rights, [...wanted, ...granted]).filter(permission => held.includes(permission));
+    try {
+      const last = revoked.length > 0 ? await post('revoke', {name, rights: revoked}) : {};
+      dialog.finish(last.notice ?? `Saved the permissions for ${nameOf(name)}`);
+    } catch (error) {
+      throw await takeBack(name, without(granted, held), asFailure(error));
+    } finally {
+      changed();
+    }
   }
 
   present(dialog, labelled('Direct permissions', field, ABOUT_PERMISSIONS),
@@ -156,7 +197,8 @@ function aboutOldToken({tokens, expires, expired}) {
 /** @type {UserDialog} */
 export function rotate(user, changed) {
   const {name, expires} = user;
-  const dialog = openDialog(`Create a new token for ${nameOf(name)}?`, {label: 'Create token', kind: 'primary', run});
+  const dialog = openDialog(`Create a new token for ${nameOf(name)}?`, {label: 'Create token', kind: 'primary', run,
+    ifUnknown: 'If the list shows a new token, that token is lost: revoke it, and create another.'});
   const lifetime = expires ?
     lifetimeFields(0, 'as before', 'By default, it has the lifetime of the old token. With 0, it never expires.') :
     lifetimeFields(0, 'never', 'By default, it never expires.');

@@ -65,7 +65,7 @@ def search():
     lists("c/1", "a/2", "a/1")
     assert script("return new Date(document.querySelector('#since').value) - new Date(arguments[0])", middle) == 0
     choose("#since", "")
-    choose("#until", middle)
+    choose("#until", (datetime.datetime.fromisoformat(middle) - datetime.timedelta(seconds=1)).isoformat())
     click("Show")
     lists("b/1", "a/1")
     go("#/history?kind=lost")

@@ -343,7 +343,8 @@ def masked_dialogues():
     members.put("m/x-passwd", '["hunter"]')
     submit("Not saved")
     assert "invalid JSON" in text("dialog") and "column" not in text("dialog")
-    reveals("#review", r'\["hunter"\]\nhunter passwd')
+    reveals("#own", r'\["hunter"\]\nhunter passwd')
+    reveals("#other > .maskable", r'hunter passwd\n\["hunter"\]')
     fits("masked-conflict")
     submit("")
     assert members.get("m/x-passwd") == b"hunter passwd"
