@@ -19,7 +19,8 @@ mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
 declare -A conda_versions=([coredns]=1 [docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-helm]=4
-    [kubernetes-node]=1.34 [kubernetes-server]=1.34 [minio-server]=2025 [opentofu]=1 [rclone]=1 [vault]=1.21)
+    [kubernetes-node]=1.34 [kubernetes-server]=1.34 [minio-server]=2025 [opentofu]=1 [python]=3.15
+    [rclone]=1 [vault]=1.21)
 # The linters are pinned, because a new version can have new complaints.
 conda_versions+=([cppcheck]=2.20 [mypy]=2.3.0 [ruff]=0.16.9)
 declare -A npm_packages=([eslint]='eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0'
@@ -27,7 +28,7 @@ declare -A npm_packages=([eslint]='eslint@10.17.0 @eslint/js@10.0.1 globals@17.1
 for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool age zstd
     debian/rclone kubernetes-helm)
 [ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
-    minio-server opentofu rclone
+    minio-server opentofu python rclone
 [ "$*" != ci ] || set -- "${for_ci[@]}"
 [ "$*" != machine ] || set -- coredns docker-compose kubernetes-{client,helm,node,server} minio-server \
     etcd-client age zstd debian/rclone

@@ -51,6 +51,7 @@ unpack   conda/minio-server                      minio-server rclone age zstd
 unpack   ^tests/e2e/backups/long-weekend         debian/rclone age zstd
 unpack   conda/rclone                            rclone age zstd
 unpack   conda/opentofu                          opentofu
+unpack   conda/python                            python
 unpack   conda/vault                             vault
 '
 
