@@ -9,7 +9,7 @@ import sys
 import time
 from os import environ as env
 
-from raftd_client import Client, Conflict, Entry, Lock, LockTimeout, Step, Unavailable
+from raftd_client import Client, Conflict, Entry, Lock, LockLost, LockTimeout, Step, Unavailable
 
 CLAIM_SECONDS = int(env.get("CLAIM_SECONDS", 30))  # how long a dead worker delays its job
 RESULT_SECONDS = 86400
@@ -54,7 +54,7 @@ def work(command: list[str]) -> None:
         for job in jobs:
             try:
                 try_job(job, command)
-            except (LockTimeout, Conflict, Unavailable):
+            except (LockTimeout, LockLost, Conflict, Unavailable):
                 pass  # the next listing shows whether the job remains
         time.sleep(0.5)
 

@@ -2,23 +2,33 @@
 # The modules in scripts/clients, on a cluster from raftctl init: the scenarios of clients_calls.*,
 # the job queue, and counters through kill -9 of the leader. examples.sh covers watches and locks
 # while members fail. The "language" aio is Python's asyncio interface (clients_bridge.py).
+# Both run on Debian's Python, and as newpy and newaio on the newest one from conda-forge.
 # shellcheck disable=SC2016,SC2317 # commands for another shell; functions that `check` calls
 . "$(dirname "$0")/../lib.sh"
 begin 27
 use_memory
 raftd=$(realpath "$raftd")
 PATH=${raftd%/*}:$PATH
+newest=$(realpath -m "${TEST_PROGRAMS:-$build/programs}")/conda/python/bin/python3
 cd "$dir" || exit 1
 
-declare -A interpreters=([py]=/usr/bin/python3 [aio]=/usr/bin/python3 [mjs]=node)
+declare -A interpreters=([py]=/usr/bin/python3 [aio]=/usr/bin/python3 [mjs]=node [newpy]=$newest [newaio]=$newest)
 languages=(py mjs)
 if ! has_node; then
     skip_part "the JavaScript client needs Node.js 26"
     languages=(py)
 fi
 interfaces=("${languages[@]}" aio)
+if [ -x "$newest" ]; then
+    interfaces+=(newpy newaio)
+else
+    skip_part "the newest Python is missing: see tests/unpack.sh"
+fi
 cp "$top"/scripts/examples/raftd_client* "$top"/scripts/clients/*/job_queue.* "$top"/tests/e2e/api/clients_* .
-sed -E 's,\bpy(/|%2F),aio\1,g; s/^import raftd_client as/import clients_bridge as/' clients_calls.py >clients_calls.aio
+for l in aio newpy newaio; do sed -E "s,\\bpy(/|%2F),$l\\1,g" clients_calls.py >clients_calls.$l; done
+sed -i 's/^import raftd_client as/import clients_bridge as/' clients_calls.*aio
+sed 's,aio/,newaio/,' clients_tasks.py >clients_tasks_new.py
+sed -i 's/"clients_tasks"/"clients_tasks_new"/' clients_calls.newaio
 run() { timeout $((3 * patience)) "${interpreters[${1##*.}]}" "$@"; }
 url() { echo "https://localhost:$(port "$1")"; }
 plain_url() { echo "http://127.0.0.1:$(port "$1")"; }
@@ -45,6 +55,7 @@ raftctl init client reader read >init.out || abort "raftctl init makes a certifi
 raftctl init -dir other localhost >init.out || abort "raftctl init makes another CA"
 export CA=raftd-cluster/ca.pem CERT=raftd-cluster/app/cert.pem OTHER_CA=other/ca.pem OTHER_CERT=other/admin/cert.pem
 export READER_CERT=raftd-cluster/reader/cert.pem
+MEMBER_CERT=raftd-cluster/localhost-$(port 1)/cert.pem
 for n in 1 2 3; do start_member $n; done
 for n in 1 2 3; do eventually "member $n is ready" 10 at $n /readyz -o /dev/null; done
 eventually "there is a leader" 10 find_leader
@@ -52,7 +63,7 @@ follower=$((leader % 3 + 1))
 MEMBERS="$(url $follower) $(url "$leader") $(url $((follower % 3 + 1)))"
 API_TOKEN=$(<raftd-cluster/admin/token)
 CLOSED=$(plain_url 7)
-export MEMBERS API_TOKEN CLOSED
+export MEMBERS API_TOKEN CLOSED MEMBER_CERT
 
 for proxy in 4:plain 5:lossy 6:503; do
     /usr/bin/python3 clients_proxy.py "$(port "${proxy%:*}")" "$(port $follower)" "${proxy#*:}" 2>>proxy.err &
@@ -76,12 +87,15 @@ independent_scenarios() {
     scenario try_lock "a lock with timeout 0 fails over"
     scenario fair "a fair lock serves in the order of arrival"
     scenario connections "connections are kept"
-    scenario burst "concurrent increments are combined"
+    scenario counters "an increment is one request, and an old server is named"
     scenario counter_ttl "a counter keeps its TTL"
     scenario types "wrong types are refused"
     scenario tls "certificates are used, and wrong ones are named"
     scenario idle "a write checks an idle connection"
-    scenario arguments "the arguments and subclasses of 0.7.0 and 0.8.0 work"
+    scenario credentials "certificates and token files are reloaded"
+    scenario lock_lost "a lost lock is reported"
+    scenario keep_alive "a key is kept alive"
+    [[ $l != *py ]] || scenario tls_survives "a cancellation does not break TLS"
     scenario cancel "whatever waits can be cancelled"
     scenario election "the holder of a lock can be read and watched"
     scenario own "the cases that are specific to the language"
@@ -129,6 +143,27 @@ kill "${candidates[beta]}" "$observer"
 check "and exits too" wait "${candidates[beta]}"
 prints_nothing "no candidate has left a key" at 1 '/db/?prefix=service/'
 
+# ---- the manual's service discovery ----
+
+named_example register-python >register.py
+named_example register-node >register.mjs
+named_example discover-python >discover.py
+instances_are() { [ "$(tail -n 1 instances)" = "$1" ]; }
+/usr/bin/python3 discover.py >instances 2>>discovery.err &
+observer=$!
+helpers+=($!)
+for l in "${languages[@]}"; do
+    eventually "no instance is registered" 10 instances_are "{}"
+    "${interpreters[$l]}" "register.$l" "$l" alpha:8080 2>>discovery.err &
+    instance=$!
+    helpers+=($!)
+    eventually "$l: an instance is discovered" 10 instances_are "{'$l': 'alpha:8080'}"
+    kill "$instance"
+    check "$l: it exits at SIGTERM" wait "$instance"
+    prints_nothing "$l: and has deleted its key" at 1 '/db/?prefix=services/'
+done
+kill "$observer"
+
 # ---- workers die, and jobs fail ----
 
 for l in "${languages[@]}"; do
@@ -166,7 +201,8 @@ for n in {1..8}; do
     run "clients_calls.${interfaces[n % ${#interfaces[@]}]}" count >>numbers &
     workers+=($!)
 done
-counts_on() { eventually "counting continues $1" 20 has_lines numbers $(($(wc -l <numbers) + 50)); }
+has_numbers() { [ "$(grep -cvx unknown numbers)" -ge "$1" ]; }
+counts_on() { eventually "counting continues $1" 20 has_numbers $(($(grep -cvx unknown numbers) + 50)); }
 for round in 1 2 3; do
     counts_on "before kill $round"
     eventually "there is a leader to kill" 10 find_leader
@@ -176,8 +212,10 @@ for round in 1 2 3; do
     eventually "member $leader is back" 10 at "$leader" /readyz -o /dev/null
 done
 touch stop
-for worker in "${workers[@]}"; do check "a counting program has had no error" wait "$worker"; done
-check "each number was returned once" cmp <(seq "$(wc -l <numbers)") <(sort -n numbers)
-equals "the counter has the last number" "$(wc -l <numbers)" "$(at 1 /db/counter --retry 10)"
-equals "no marker is left" 200 "$(at 1 '/db/?contains=pending' --retry 10 -w '%{http_code}')"
+for worker in "${workers[@]}"; do check "a counting program has had no other error than an unknown outcome" wait "$worker"; done
+grep -vx unknown numbers | sort -n >known
+prints_nothing "no number was returned twice" uniq -d known
+check "the counter is read" at 1 /db/counter --retry 10 -o "$dir/counter"
+check "it has reached each number" test "$(<counter)" -ge "$(tail -n 1 known)"
+check "and no call has counted twice" test "$(<counter)" -le "$(wc -l <numbers)"
 finish

@@ -1,4 +1,4 @@
-"""For clients.sh: the blocking interface on top of AsyncClient and AsyncLock.
+"""For clients.sh: the blocking interface on top of AsyncClient, AsyncLock and AsyncKeepAlive.
 
 The scenarios of clients_calls.py thus also test those. Each of their threads has one task.
 """
@@ -80,6 +80,10 @@ def Client(*arguments, **options):
 
 def Lock(client, *arguments, **options):
     return Bridge(raftd_client.AsyncLock(client.target, *arguments, **options))
+
+
+def KeepAlive(client, *arguments, **options):
+    return Bridge(raftd_client.AsyncKeepAlive(client.target, *arguments, **options))
 
 
 def __getattr__(name):

@@ -11,14 +11,19 @@ import importlib
 import io
 import itertools
 import json
+import multiprocessing
 import os
+import pathlib
+import pickle
 import signal
 import socket
 import ssl
+import struct
 import subprocess
 import sys
 import threading
 import time
+import traceback
 from concurrent.futures import ThreadPoolExecutor
 
 import raftd_client as raftd
@@ -95,29 +100,36 @@ def keys():
 
 
 def lost():
-    assert client.increment("py/lost-response", 5) == 5
-    assert client.increment("py/overtaken") == 2
+    with raises(raftd.UnknownOutcome):
+        client.increment("py/lost-response", 5)
+    assert client.get("py/lost-response").text == "5"
     with raises(raftd.UnknownOutcome):
         client.put("py/put", "1")
 
 
 def count():
     while not os.path.exists("stop"):
-        os.write(1, b"%d\n" % client.increment("counter"))
+        try:
+            os.write(1, b"%d\n" % client.increment("counter"))
+        except raftd.UnknownOutcome:
+            os.write(1, b"unknown\n")
 
 
 def proxy_503():
-    assert client.increment("py/503/counter", ttl=900) == 1
-    assert client.increment("py/503/counter") == 2
-    assert expiry_of("py/503/counter")["ttl"]
-    assert client.put("py/503/repeated", "1") == client.get("py/503/repeated").etag
     with raises(raftd.UnknownOutcome, "503"):
-        client.put("py/503/conditional", "1", etag=0)
-    with raises(raftd.UnknownOutcome, "503"):
-        raftd.Client(MEMBERS, TOKEN, CA, retry_proxy_errors=False).put("py/503/put", "1")
+        client.put("py/503/overtaken", "older")
+    assert client.get("py/503/overtaken").text == "newer"
     assert fence_of(raftd.Lock(client, "py/503/lock", 900, timeout=0))
     assert fence_of(raftd.Lock(client, "py/503/lock-fair", 900, fair=True))
     assert client.list("py/503/lock") == []
+
+    repeating = raftd.Client(MEMBERS, TOKEN, CA, 300, retry_proxy_errors=True)
+    assert repeating.put("py/503/repeated", "1") == client.get("py/503/repeated").etag
+    with raises(raftd.UnknownOutcome, "503"):
+        repeating.put("py/503/conditional", "1", etag=0)
+    with raises(raftd.UnknownOutcome, "503"):
+        repeating.increment("py/503/counter")
+    assert repeating.increment("py/503/counter") == 2
 
 
 def shared():
@@ -134,7 +146,7 @@ def shared():
     assert not lock.held()
 
     lock = raftd.Lock(client, "py/shared", 900, timeout=0.1)
-    with lock:
+    with raises(raftd.LockLost), lock:
         assert fence_of(lock) == fence_of(lock) == client.get(lock.key).etag  # a nested use does not release it
         assert threads.submit(lock.held).result()
         client.delete(lock.key)  # even a lost lock admits no second thread
@@ -225,37 +237,45 @@ def connections():
             dropped.delete("key")
 
 
-def burst():
+def counters():
+    first = client.put("py/counter", "0")
     sent = record("http.client.send")
-    started = []
+    assert client.increment("py/counter", 2) == 2
+    assert [data.split()[:2] for _, data in sent if b"/db/" in data] == [[b"POST", b"/db/py%2Fcounter?increment=2"]]
+    assert client.get("py/counter").etag > first
+    assert sorted(threads.map(lambda _: client.increment("py/counter", 2), range(99))) == list(range(4, 201, 2))
+    assert client.increment("py/counter", -2 ** 63) == 200 - 2 ** 63
+    with raises(ValueError, "py/counter"):
+        client.increment("py/counter", -201)
+    client.put("py/counter", "no number")
+    with raises(ValueError, "py/counter"):
+        client.increment("py/counter")
+    assert [entry.text for entry in client.list("py/counter")] == ["no number"]
 
-    def add(_):
-        started.append(True)
-        return client.increment("py/burst", 2)
+    class Old(Mock):
+        def respond(self):
+            self.wfile.write(b"HTTP/1.1 %s\r\nRaftd-Term: 1\r\nConnection: close\r\n\r\n%s" % response)
 
-    def delay_request(event, _):
-        if event == "http.client.send":
-            wait_until(lambda: len(started) == 100)
-    sys.addaudithook(delay_request)
-    assert sorted(threads.map(add, range(100))) == list(range(2, 201, 2))
-    requests = sum(b" HTTP/1.1" in data for _, data in sent)
-    assert requests <= 30, requests
-
-    client.put("py/burst", "no number")
-    for call in [threads.submit(client.increment, "py/burst") for _ in range(10)]:
-        assert isinstance(call.exception(), ValueError)
+    for response in ((b"400 X", b'unknown parameter "increment": this request takes ttl'),
+                     (b"409 X\r\nRaftd-Cause: old_format", b"")):
+        with raises(raftd.Rejected, "upgrade all servers"):
+            raftd.Client([serve(Old)]).increment("key")
 
 
 def counter_ttl():
-    client.put("py/ttl-neighbour", "7", ttl=900)
-    assert client.increment("py/ttl") == 1
-    assert expiry_of("py/ttl")["ttl"] is None
-    assert client.increment("py/ttl", ttl=900) == 2
+    assert client.increment("py/ttl-none") == 1
+    assert client.increment("py/ttl-none", ttl=900) == 2
+    assert expiry_of("py/ttl-none")["ttl"] is None
+    assert client.increment("py/ttl", ttl=900) == 1
     assert expiry_of("py/ttl")["ttl"] == 900
     wait_until(lambda: expiry_of("py/ttl")["left_ms"] < 898900)
     for ttl in (None, 5000):
         client.increment("py/ttl", ttl=ttl)
-        assert 500 < expiry_of("py/ttl")["ttl"] < 900
+        assert 500000 < expiry_of("py/ttl")["left_ms"] < 898900
+
+    # A rate limit resets although its counter is busy.
+    client.increment("py/ttl-busy", 1000, ttl=1)
+    wait_until(lambda: client.increment("py/ttl-busy", ttl=1) == 1)
 
 
 def types():
@@ -267,17 +287,22 @@ def types():
                  lambda: client.transaction([{"key": "k"}]), lambda: client.transaction([raftd.Step("k", delete="no")]),
                  lambda: client.increment("k", 0.5), lambda: client.increment("k", ttl=0),
                  lambda: client.request("PUT", "/db/k", body={"a": 1}),
+                 lambda: client.request("PUT", "/db/k", body=io.BytesIO(b"used up by a redirect")),
+                 lambda: client.get(b"k"), lambda: client.delete("k", etag="1"),
+                 lambda: raftd.Client(MEMBERS, timeout="60"), lambda: raftd.Client(MEMBERS, timeout=float("nan")),
+                 lambda: raftd.Lock(client, "k", fair=None), lambda: raftd.KeepAlive(client, "k", None),
                  lambda: raftd.Lock(client, "k", "30"), lambda: raftd.Lock(client, "k", timeout="soon"),
                  lambda: raftd.Client(MEMBERS[0]), lambda: raftd.Client(MEMBERS, 1),
                  lambda: raftd.Client(["http://localhost:port"]), lambda: raftd.Client(MEMBERS, key=CA)):
         with raises((TypeError, ValueError)):
             call()
     assert sent == []
-    for body in (io.BytesIO(b"ab"), "ab", bytearray(b"ab"), iter([b"a", b"b"])):
+    for body in ("é", "é".encode()):
         client.request("PUT", "/db/py/types", body=body)
-        entry = client.get(b"py/types")
-        assert entry.value == b"ab"
-        assert client.delete("py/types", etag=str(entry.etag))
+        assert client.get("py/types").text == "é"
+        assert client.delete("py/types")
+    patient = raftd.Client(MEMBERS, TOKEN, CA, timeout=None)
+    assert fence_of(raftd.Lock(patient, "py/types-lock", 900, timeout=None))
     assert client.put("py/types", "", ttl=enum.IntEnum("Seconds", {"HOUR": 3600}).HOUR)
 
 
@@ -372,47 +397,233 @@ def idle():
         assert client.delete("py/idle", etag=client.put("py/idle", "1"))
 
 
-def arguments():
-    for timeout in (None, float("nan"), "", "60"):
-        patient = raftd.Client(MEMBERS, TOKEN, CA, timeout)
-        assert patient.increment("py/arguments")
-        assert fence_of(raftd.Lock(patient, "py/arguments-lock", 900, timeout, fair=None))
+def own_directory(name):
+    directory = pathlib.Path("py/" + name)
+    directory.mkdir(parents=True)
+    return directory
 
-    class Tenant(sys.modules["raftd_client"].Client):
-        def get(self, key):
-            entry = super().get("py/tenant/" + key)
-            return entry and entry._replace(key=key)
 
-        def transaction(self, steps):
-            return super().transaction([step._replace(key="py/tenant/" + step.key) for step in steps])
+def credentials():
+    certificates_are_reloaded()
+    token_file_is_reloaded()
+    errors_show_no_secret()
 
-    tenant = Tenant(MEMBERS, TOKEN, CA, 300)
-    assert tenant.increment("count", ttl=900) == 1
-    assert sorted(threads.map(tenant.increment, ["count"] * 5)) == [2, 3, 4, 5, 6]
-    assert [entry.key for entry in client.list("py/tenant/")] == ["py/tenant/count"]
-    assert expiry_of("py/tenant/count")["ttl"]
 
-    class Wrapper(sys.modules["raftd_client"].Client):
-        def get(self, key):
-            return super().get("py/wrapper/" + key)
+def certificates_are_reloaded():
+    old_ca, new_ca, reader, writer = (pathlib.Path(os.environ[name]).read_bytes()
+                                      for name in ("OTHER_CA", "CA", "READER_CERT", "CERT"))
+    directory = own_directory("certificates")
+    ca, cert = directory / "ca.pem", directory / "cert.pem"
+    ca.write_bytes(old_ca)
+    cert.write_bytes(reader)
+    renewed = raftd.Client(MEMBERS, ca=str(ca), cert=str(cert), timeout=300)
+    with raises(raftd.Untrusted):
+        renewed.get("py/renewed")
+    ca.write_bytes(new_ca)
+    assert renewed.get("py/renewed") is None
 
-        def increment(self, key):
-            return super().increment("py/wrapper/" + key)
+    # The reader's connection is still open, and must not be used.
+    cert.write_bytes(writer)
+    assert renewed.put("py/renewed", "1")
+    cert.write_bytes(reader)
+    with raises(raftd.Rejected, "403"):
+        renewed.put("py/renewed", "1")
+    cert.write_bytes(writer)
+    assert renewed.put("py/renewed", "1")
 
-    wrapper = Wrapper(MEMBERS, TOKEN, CA)
-    assert [wrapper.increment("count"), wrapper.increment("count"), wrapper.get("count").text] == [1, 2, "2"]
+    for damage in (lambda: cert.write_bytes(writer[:-200]), lambda: cert.write_bytes(b""), cert.unlink,
+                   lambda: (cert.write_bytes(reader), ca.write_bytes(new_ca[:200]))):
+        damage()
+        renewed.close()
+        assert renewed.put("py/renewed", "1")
+    ca.write_bytes(new_ca)
+    with raises(raftd.Rejected, "403"):
+        renewed.put("py/renewed", "1")
 
-    class Parsing(sys.modules["raftd_client"].Client):
-        def get(self, key):
-            return json.loads(super().get(key).value)
 
-    parsing = Parsing(MEMBERS, TOKEN, CA)
-    assert [parsing.increment("py/parsed"), parsing.increment("py/parsed"), parsing.get("py/parsed")] == [1, 2, 2]
+def token_file_is_reloaded():
+    file, wrong = own_directory("tokens") / "token", "0" * 64
 
-    class NoSubclass:
-        members, timeout, request = parsing.members, parsing.timeout, parsing.request
+    def client_with_wrong_token(timeout=300):
+        file.write_text(wrong)
+        return raftd.Client(MEMBERS, ca=CA, timeout=timeout, token_file=str(file))
 
-    assert fence_of(sys.modules["raftd_client"].Lock(NoSubclass(), "py/no-subclass", 900))
+    with raises(raftd.Rejected, "401"):
+        client_with_wrong_token().get("py/token")
+    for number, encoding in enumerate(("utf-8", "utf-8-sig", "utf-16"), 1):
+        rotated = client_with_wrong_token()
+        file.write_text(f" {TOKEN}\r\na comment\n", encoding)
+        assert rotated.increment("py/token") == number
+    file.write_text(wrong)
+    assert rotated.get("py/token")  # an accepted token stays in use
+
+    rotated = client_with_wrong_token()
+    file.write_text(TOKEN)
+    with rotated.watch("py/token") as watch:
+        assert next(watch).reset
+
+    impatient, rotated = client_with_wrong_token(0), client_with_wrong_token()
+    file.write_text(TOKEN[:30])
+    with raises(raftd.Rejected, "401"):
+        impatient.get("py/token")
+    sys.modules["raftd_client"].TOKEN_FILE_SECONDS = 500
+    opened = record("open")
+    call = threads.submit(rotated.get, "py/token")
+    wait_until(lambda: sum(str(path).endswith(str(file)) for path, *_ in opened) >= 2)
+    file.write_text(TOKEN)
+    assert call.result(120)
+
+
+def errors_show_no_secret():
+    file = own_directory("secrets") / "token"
+    file.write_bytes(TOKEN.encode() + b"\xff")
+    for options in ({"token": TOKEN + "\nsecond line"}, {"token": TOKEN + "€"}, {"token_file": TOKEN},
+                    {"token_file": file}, {"token": TOKEN, "token_file": file}, {"timeout": TOKEN},
+                    {"members": [f"https://:{TOKEN}@localhost:1"]}):
+        error = threads.submit(lambda: raftd.Client(**{"members": MEMBERS, "ca": CA} | options).get("k")).exception()
+        assert isinstance(error, (TypeError, ValueError)), error
+        assert TOKEN not in repr(error) + "".join(traceback.format_exception(error))
+    assert TOKEN not in repr(client) + repr(vars(getattr(client, "blocking", client)))
+
+
+def lock_lost():
+    key = "py/lock-lost"
+    for lose in (lambda: client.delete(key), lambda: client.put(key, "another holder")):
+        # The release is the first request that can notice it.
+        with raises(raftd.LockLost, key), raftd.Lock(client, key, 900):
+            lose()
+    assert client.get(key).text == "another holder"
+    client.delete(key)
+
+    with raises(KeyError), raftd.Lock(client, key, 900):
+        client.delete(key)
+        raise KeyError
+
+    with raises(raftd.LockLost), raftd.Lock(client, key, 2) as lock:
+        with raises(raftd.LockLost), lock:
+            client.delete(key)
+            wait_until(lambda: not lock.held())
+    assert fence_of(lock)
+
+    # A release whose response is lost must not take its own effect for a loss.
+    mocked, script = scripted_client()
+    script[:] = [[201, b"", 7], [504], [412]]
+    assert fence_of(raftd.Lock(mocked, "key", 900)) == 7
+    script[:] = [[201, b"", 7], [503], [412]]
+    with raises(raftd.LockLost):
+        fence_of(raftd.Lock(mocked, "key", 900))
+
+
+def keep_alive():
+    key = "py/service"
+    sent = record("http.client.send")
+
+    def await_renewals(count):
+        sent.clear()
+        wait_until(lambda: sum(data.startswith(b"PATCH ") for _, data in sent) >= count)
+
+    client.put(key, "of an earlier instance")
+    with raises(KeyError), raftd.KeepAlive(client, key, "alpha:80", 900) as service:
+        assert service.held() and client.get(service.key).text == "alpha:80"
+        assert expiry_of(key)["ttl"] == 900
+        with raises(RuntimeError), service:
+            pass
+        raise KeyError
+    assert not service.held() and client.get(key) is None
+
+    with service:
+        successor = client.put(key, "alpha:80")
+    assert client.get(key).etag == successor
+
+    with raftd.KeepAlive(client, key, "alpha:80", 6) as service:
+        first = client.get(key)
+        await_renewals(8)
+        assert client.get(key) == first
+        client.delete(key)
+        wait_until(lambda: client.get(key))
+        assert client.get(key).text == "alpha:80" and expiry_of(key)["ttl"] == 6
+
+        successor = client.put(key, "alpha:80")
+        await_renewals(3)
+        assert not service.held() and client.get(key).etag == successor
+        client.delete(key)
+        wait_until(service.held)
+    assert client.get(key) is None
+
+    with raises(raftd.NotApplied), raftd.KeepAlive(raftd.Client([CLOSED], timeout=0), key, ""):
+        pass
+    keep_alive_through_outage()
+
+
+def keep_alive_through_outage():
+    """The key expires in an outage, and the response to its new creation is lost."""
+    state = {"is_down": False, "etag": None, "next": 1}
+
+    class Member(Mock):
+        def respond(self):
+            if state["is_down"]:
+                return self.send(503)
+            if self.command == "GET":
+                return self.send(200, b"here", state["etag"] or 0)
+            if self.command == "PUT" and state["etag"] is None:
+                state.update(etag=state["next"], next=state["next"] + 1)
+                return self.send(201 if state["etag"] == 1 else 504, b"", state["etag"])
+            if self.headers["If-Match"] != f'"{state["etag"]}"':
+                return self.send(412)
+            if self.command == "DELETE":
+                state["etag"] = None
+            self.send(204, b"")
+
+    with raftd.KeepAlive(raftd.Client([serve(Member)]), "key", "here", 3) as service:
+        state["is_down"] = True
+        wait_until(lambda: not service.held())
+        state.update(etag=None, is_down=False)
+        wait_until(service.held)
+        assert state["etag"] == 2
+    assert state["etag"] is None
+
+
+def tls_survives():
+    """A connection that fails must leave no error in OpenSSL's queue for the thread's next one."""
+    module = sys.modules["raftd_client"]
+    module.back_off = lambda error: retries.append(error)
+    retries = []
+    for _ in range(3):
+        watch = client.watch("py/survives")
+        assert next(watch).reset
+        threading.Timer(0.1, watch.close).start()  # probably during the read
+        assert list(watch) == []
+        assert retries == []
+
+    is_stalled = threading.Event()
+
+    class Faulty(Mock):
+        def respond(self):
+            if self.path == "/db/stall":
+                return is_stalled.set()
+            if self.path == "/db/reset":
+                self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                os.close(self.connection.detach())
+                self.close_connection = True
+                return
+            time.sleep(0.05)  # only a read that has to wait looks at the queue
+            self.send(200)
+
+    async def fail_and_go_on():
+        importlib.import_module("raftd_client_aio").MAX_CALLS = 1
+        mocked = module.AsyncClient([url], ca=CA, timeout=0)
+        call = asyncio.create_task(mocked.get("stall"))
+        await asyncio.to_thread(is_stalled.wait)
+        call.cancel()
+        assert await mocked.get("key")
+        with raises(raftd.NotApplied):
+            await mocked.get("reset")
+        assert await mocked.get("key")
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(os.environ["MEMBER_CERT"])
+    url = serve(Faulty, context).replace("127.0.0.1", "localhost")
+    asyncio.run(fail_and_go_on())
 
 
 def cancel():
@@ -513,15 +724,20 @@ def election():
         raftd.Lock(client, key, value=7)
 
 
-def overload():
-    """A member that is short of connections ends waits with 503, and a full prefix has 507."""
+def scripted_client():
+    """Returns a client of a mock, and the list from which the mock takes its responses."""
     script = []
 
     class Scripted(Mock):
         def respond(self):
             self.send(*([200] if self.path == "/livez" else script.pop(0)))
 
-    mocked = raftd.Client([serve(Scripted)])
+    return raftd.Client([serve(Scripted)]), script
+
+
+def overload():
+    """A member that is short of connections ends waits with 503, and a full prefix has 507."""
+    mocked, script = scripted_client()
     script[:] = [[412], [200, b"other"], [503], [201, b"", 7], [204, b""]]
     assert fence_of(raftd.Lock(mocked, "key", 900)) == 7
     script[:] = [[200, b"a", 1], [503], [200, b"b", 2]]
@@ -537,7 +753,7 @@ def overload():
 
 def lost_lock_is_acquired_again():
     lock = raftd.Lock(client, "py/lost-lock", 2)
-    with lock:
+    with raises(raftd.LockLost), lock:
         first = lock.fence
         other = client.put(lock.key, "another holder")
         wait_until(lambda: not lock.held())
@@ -605,7 +821,7 @@ def programs_exit():
 
 def child_shares_nothing():
     opened = record("http.client.connect")
-    with raftd.Lock(client, "py/fork", 900) as lock:
+    with raftd.Lock(client, "py/fork", 900) as lock, raftd.KeepAlive(client, "py/fork-service", "", 900):
         opened.clear()
         child = os.fork()
         if child == 0:
@@ -613,6 +829,18 @@ def child_shares_nothing():
             sys.exit(0 if opened else "the child uses its parent's connection")
         assert os.waitpid(child, 0)[1] == 0
         assert client.get(lock.key).etag == lock.fence
+        assert client.get("py/fork-service")
+
+
+def clients_are_pickled():
+    certified = raftd.Client(MEMBERS, ca=CA, cert=os.environ["CERT"], timeout=300)
+    for method, sent in itertools.product(("spawn", "forkserver"), (client, certified)):
+        with raftd.Lock(sent, "py/pickled-lock", 900), sent.watch("py/pickled") as watch:
+            next(watch)
+            with multiprocessing.get_context(method).Pool(1) as pool:
+                assert pool.apply(sent.put, ["py/pickled", method]) == next(watch).revision
+    copy = pickle.loads(pickle.dumps(raftd.AsyncClient(MEMBERS, TOKEN, CA)))
+    assert asyncio.run(copy.get("py/pickled")).text == "forkserver"
 
 
 async def tasks_exclude_each_other():
@@ -662,6 +890,7 @@ def own():
 def threads_and_processes():
     daemon_keeps_its_files()
     child_shares_nothing()
+    clients_are_pickled()
     signal_handler_closes_client()
     signal_handler_interrupts_connect()
     programs_exit()
@@ -669,4 +898,5 @@ def threads_and_processes():
     interruption_leaves_no_ticket()
 
 
-globals()[sys.argv[1]]()
+if __name__ == "__main__":
+    globals()[sys.argv[1]]()

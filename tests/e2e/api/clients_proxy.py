@@ -2,7 +2,7 @@
 
 Its redirects name a closed port. The first forwarded POST or PUT of each key is applied, but gets no
 response in the mode "lossy", and the proxy's own 503 in the mode "503". If the key ends with
-"overtaken", another client's write takes its place.
+"overtaken", another client first replaces its value with "newer".
 """
 import http.client
 import http.server
@@ -10,6 +10,7 @@ import json
 import os
 import ssl
 import sys
+from urllib.parse import unquote
 
 port, follower, mode = sys.argv[1:]
 tls = ssl.create_default_context(cafile=os.environ["CA"])
@@ -22,20 +23,25 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         del self.headers["Content-Length"]
-        is_lost = False
+        lost_key = None
         if mode != "plain" and self.command in ("POST", "PUT") and "Raftd-Forward" in self.headers:
-            key = json.loads(body.splitlines()[0])["key"] if self.path == "/txn" else self.path
-            is_lost = key not in seen
+            path = self.path.partition("?")[0]
+            key = unquote(json.loads(body.splitlines()[0])["key"] if path == "/txn" else path.removeprefix("/db/"))
+            if key not in seen:
+                lost_key = key
             seen.add(key)
-            if is_lost and key.endswith("overtaken"):
-                body = body.splitlines()[0]
-        link = http.client.HTTPSConnection("localhost", int(follower), context=tls)
-        link.request(self.command, self.path, body, self.headers)
-        got = link.getresponse()
-        if not is_lost:
+        got = self.forward(self.command, self.path, body)
+        if lost_key and lost_key.endswith("overtaken"):
+            self.forward("PUT", "/db/" + lost_key, b"newer")
+        if not lost_key:
             self.relay(got)
         elif mode == "503":
             self.send_error(503)
+
+    def forward(self, method, path, body):
+        link = http.client.HTTPSConnection("localhost", int(follower), context=tls)
+        link.request(method, path, body, self.headers)
+        return link.getresponse()
 
     def relay(self, got):
         self.send_response(got.status)

@@ -6,7 +6,7 @@ import random
 import threading
 import time
 
-from raftd_client import AsyncClient, AsyncLock
+from raftd_client import AsyncClient, AsyncKeepAlive, AsyncLock
 
 ROUNDS = int(os.environ.get("ROUNDS", 30))
 
@@ -16,6 +16,10 @@ async def until(condition):
     while not await condition():
         assert time.monotonic() < deadline
         await asyncio.sleep(0.01)
+
+
+async def has_threads(least, most):
+    return least <= sum(thread.name == "raftd" for thread in threading.enumerate()) <= most
 
 
 async def cancel_soon(coroutine, seconds, times=1):
@@ -73,52 +77,24 @@ async def increments_spare_others(client):
     async def add():
         numbers.append(await client.increment(key))
 
-    async def has_no_marker():
-        return await client.list(key + ".") == []
-
     seconds = min([await duration_of(add()) for _ in range(3)])
     for _ in range(ROUNDS):
         await asyncio.gather(cancel_soon(client.increment(key, 10 ** 9), seconds), add(), add())
     assert sorted(number % 10 ** 9 for number in numbers) == list(range(1, 2 * ROUNDS + 4))
-    await until(has_no_marker)
-
-    # The first call is cancelled just before it would write the sum of both.
-    read_counter = client.blocking._read_counter
-    loop, is_reading = asyncio.get_running_loop(), asyncio.Event()
-    may_go_on = threading.Event()
-
-    def delayed(key):
-        counter = read_counter(key)
-        loop.call_soon_threadsafe(is_reading.set)
-        may_go_on.wait()
-        return counter
-
-    async def both_are_queued():
-        return len(client.blocking._increments.get()._queues[key + "2"]) == 2
-
-    client.blocking._read_counter = delayed
-    first = asyncio.create_task(client.increment(key + "2", 5))
-    await is_reading.wait()
-    second = asyncio.create_task(client.increment(key + "2"))
-    await until(both_are_queued)
-    first.cancel()
-    await asyncio.wait([first])
-    may_go_on.set()
-    assert await second == 1
 
 
-async def cancelled_increments_leave_the_queue(_):
-    async def queue_has(length):
-        return len(down.blocking._increments.get()._queues.get("key", [])) == length
+async def registrations_leave_nothing(client):
+    key = "aio/tasks/service"
 
-    async with AsyncClient([os.environ["CLOSED"]], timeout=500) as down:
-        tasks = []
-        for length in (1, 2, 3):
-            tasks.append(asyncio.create_task(down.increment("key")))
-            await until(lambda: queue_has(length))
-        for length in (2, 1, 0):
-            tasks.pop().cancel()
-            await until(lambda: queue_has(length))
+    async def serve():
+        async with AsyncKeepAlive(client, key, "here", 900):
+            assert await client.get(key)
+
+    seconds = 2 * min([await duration_of(serve()) for _ in range(3)])
+    for _ in range(ROUNDS):
+        await cancel_soon(serve(), seconds, random.randint(1, 3))
+        await until(lambda: has_threads(0, 0))
+        assert await client.get(key) is None
 
 
 async def watch_loses_nothing(client):
@@ -148,12 +124,6 @@ async def waiters_delay_nothing(client):
         async for _ in client.watch("aio/tasks/quiet"):
             pass
 
-    def waiting_threads():
-        return sum(thread.name == "raftd" for thread in threading.enumerate())
-
-    async def has_threads(least, most):
-        return least <= waiting_threads() <= most
-
     poll = client.request("GET", "/db/aio/tasks/quiet?wait=500s", {"If-None-Match": '"0"'}, timeout=500)
     tasks = [asyncio.create_task(call) for call in (follow(), poll, *(hold() for _ in range(50)))]
     await until(lambda: client.holder("aio/tasks/busy"))
@@ -170,7 +140,7 @@ async def main(members, token, ca):
     errors = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: errors.append(context))
     async with AsyncClient(members, token, ca, 300) as client:
-        for case in (locks_leave_nothing, increments_spare_others, cancelled_increments_leave_the_queue,
+        for case in (locks_leave_nothing, increments_spare_others, registrations_leave_nothing,
                      watch_loses_nothing, waiters_delay_nothing):
             await case(client)
     assert not errors, errors

@@ -2,10 +2,10 @@
 # mypy: no-warn-unused-ignores
 import base64
 import builtins
+import codecs
 import concurrent.futures
 import contextlib
 import contextvars
-import dataclasses
 import http.client
 import importlib
 import inspect
@@ -20,6 +20,7 @@ import re
 import select
 import socket
 import ssl
+import stat
 import threading
 import time
 import uuid
@@ -28,12 +29,11 @@ from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
 from queue import Empty, SimpleQueue
 from types import FrameType
-from typing import IO, TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
-from urllib.parse import SplitResult, quote, unquote, unquote_to_bytes, urlsplit
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
+from urllib.parse import SplitResult, quote, unquote, urlsplit
 
 CONNECT_SECONDS = 3
 REQUEST_SECONDS = 9  # a member responds within 5 seconds, or 7 if it forwards the request
-MARKER_SECONDS = 600  # how long the marker of an interrupted increment remains
 SILENCE_SECONDS = 15  # an idle watch receives a line every 10 seconds
 POLL_SECONDS = 5  # the duration of one long poll; less than REQUEST_SECONDS
 CLEAN_UP_SECONDS = 2  # for each request of a waiter that removes its keys; they also expire
@@ -41,16 +41,18 @@ WRITE_IDLE_SECONDS = 0.05  # then a write checks the connection; a stopping memb
 CHECK_SECONDS = 1  # for that check, after which a new connection is the better choice
 READ_IDLE_SECONDS = 60  # then the connection is dropped; raftd closes it after 75 seconds
 MAX_IDLE_CONNECTIONS = 16  # for each address; further ones are closed after use
-MIN_CONFLICT_SECONDS = 0.01  # the back-off of an increment doubles from here
-MAX_CONFLICT_SECONDS = 0.2  # a low limit, so that a client that has lost often does not starve
+TOKEN_FILE_SECONDS = 10  # how long a rejected request waits for a token file that is being replaced
+TOKEN_FILE_BYTES = 1 << 20  # the rest of the file is ignored
+RELOAD_SECONDS = 10  # then TLS files that were unusable are tried again, even if they are unchanged
 MAX_TTL_SECONDS = 9_000_000_000  # raftd's limit
 log = logging.getLogger("raftd")
 
 _JSON_LINES = {"Accept": "application/x-ndjson"}
 _CLAIM_VALUE = re.compile(rb"(?:(.*)\n)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.DOTALL)
+_TOKEN = re.compile(r"\s*([0-9a-fA-F]{64})(?!\S)")
 _WAITING_QUERY = re.compile(r"[?&](wait=|watch\b)")
 _T = TypeVar("_T")
-_Body = str | bytes | bytearray | memoryview | IO[bytes] | Iterable[bytes] | None
+_Path = str | os.PathLike[str]
 
 
 class Unavailable(Exception):
@@ -74,6 +76,7 @@ class UnknownOutcome(Unavailable):
 class Rejected(Exception):
     """Retrying will not help, for example because the token is invalid."""
     status = 0  # the HTTP status of the refusal, if there was one
+    _cause = ""  # its header Raftd-Cause
 
 
 class Conflict(Exception):
@@ -86,6 +89,10 @@ class LockTimeout(TimeoutError):
 
 class LockUnavailable(LockTimeout, Unavailable):
     """The lock may be free, but the cluster did not respond in time."""
+
+
+class LockLost(Exception):
+    """The lock was lost during the work, so another holder may have worked at the same time."""
 
 
 class Cancelled(Exception):
@@ -138,7 +145,7 @@ def back_off(error: Exception) -> None:
 
 
 class _PerProcess(Generic[_T]):
-    """State that the child of a fork must not inherit, such as connections and queues of threads."""
+    """State that a fork or a pickle must not pass on, such as connections and queues of threads."""
 
     def __init__(self, create: Callable[[], _T]) -> None:
         self._create = create
@@ -150,6 +157,9 @@ class _PerProcess(Generic[_T]):
             state = self._by_pid.setdefault(pid, self._create())  # racing threads get the same one
             self._by_pid = {pid: state}
         return self._by_pid[pid]
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), (self._create,)
 
 
 # ---- cancellation ----
@@ -252,11 +262,13 @@ class _Waits:
         for wait in waits:
             wait.cancel()
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), ()
+
 
 class _ThreadState(threading.local):
     """Context that must pass through the methods of a subclass, whose signatures are fixed."""
     wait: _Wait | None = None
-    read_key = ""  # the argument of the last Client.get
 
 
 _this_thread = _ThreadState()
@@ -327,6 +339,114 @@ class Watch(Generator[_T, None, None]):
         self.close()
 
 
+# ---- credentials ----
+
+class _Token:
+    """The bearer token, which is either given or read from a file."""
+
+    def __init__(self, token: str | None, path: _Path | None) -> None:
+        if token and path:
+            raise ValueError("token and token_file cannot be combined")
+        if path and _TOKEN.match(os.fspath(path)) and not os.path.exists(path):
+            raise ValueError("token_file takes a path, not the token")
+        if not isinstance(token, str | None):
+            raise TypeError("token must be a string")
+        self._path = os.path.abspath(path) if path else None
+        self.value = _read_token(self._path) if self._path else (token or "").strip()
+        if not re.fullmatch("[ -~]*", self.value):  # the error of http.client would quote it
+            raise ValueError("token must be one line of ASCII characters")
+
+    def replace(self, rejected: str, seconds: float) -> bool:
+        """Returns whether the file has another token. Waits while it has none, as raftctl does."""
+        if self._path is None:
+            return False
+        deadline = time.monotonic() + seconds
+        while True:
+            try:
+                if not stat.S_ISREG(os.stat(self._path).st_mode):  # reading a pipe again could block
+                    return False
+                self.value = _read_token(self._path)
+                return self.value != rejected
+            except (OSError, ValueError) as error:
+                if time.monotonic() >= deadline:
+                    log.error("raftd: the token was rejected, and cannot be reloaded: %s", error)
+                    return False
+            _sleep(0.1)
+
+
+def _read_token(path: str) -> str:
+    with open(path, "rb") as file:
+        content = file.read(TOKEN_FILE_BYTES)
+    encoding = "utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
+    token = _TOKEN.match(content.decode(encoding, errors="replace"))
+    if token is None:
+        raise ValueError(f"token_file {path} does not begin with a token of 64 hexadecimal digits")
+    return token[1]
+
+
+class _TlsState(NamedTuple):
+    context: ssl.SSLContext
+    versions: list[object]  # of the files, before the last attempt to load them
+    retry_time: float = math.inf  # finite if that attempt has failed
+
+
+class _TlsFiles:
+    """The TLS context of the files ca, cert and key, as they last were when they could be loaded."""
+
+    def __init__(self, ca: _Path | None, cert: _Path | None, key: _Path | None) -> None:
+        if key and not cert:
+            raise ValueError("key needs cert")
+        self._paths = [os.path.abspath(path) if path else None for path in (ca, cert, key)]
+        versions = self._versions()
+        self._state = _TlsState(self._load(), versions)  # one attribute, so threads need no mutex
+
+    def context(self) -> ssl.SSLContext:
+        state, versions = self._state, self._versions()
+        if versions == state.versions and time.monotonic() < state.retry_time:
+            return state.context
+        try:
+            state = _TlsState(self._load(), versions)
+        except OSError as error:  # a renewal may be half written
+            log.warning("raftd: %s; keeping the previous certificates", error)
+            state = _TlsState(state.context, versions, time.monotonic() + RELOAD_SECONDS)
+        self._state = state
+        return state.context
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), tuple(self._paths)
+
+    def _versions(self) -> list[object]:
+        return [_version_of(path) for path in self._paths if path]
+
+    def _load(self) -> ssl.SSLContext:
+        ca, cert, key = self._paths
+        with _explaining("ca must be the path of a PEM file, such as the cluster's ca.pem"):
+            context = ssl.create_default_context(cafile=ca)
+        if cert:
+            with _explaining("cert must be the path of a PEM file, with its private key there or in the file key"):
+                context.load_cert_chain(cert, key)
+        return context
+
+
+def _version_of(path: str) -> object:
+    """Differs after the file has changed. A pipe, which can be read only once, never changes."""
+    try:
+        file = os.stat(path)
+    except OSError:
+        return None
+    return (file.st_ino, file.st_size, file.st_ctime_ns, file.st_mtime_ns) if stat.S_ISREG(file.st_mode) else None
+
+
+@contextlib.contextmanager
+def _explaining(advice: str) -> Iterator[None]:
+    """The errors of the ssl module do not say which file is at fault."""
+    try:
+        yield
+    except OSError as error:
+        error.strerror = f"{error.strerror}: {advice}"
+        raise
+
+
 # ---- connections ----
 
 class _Request(NamedTuple):
@@ -336,10 +456,17 @@ class _Request(NamedTuple):
     body: bytes | None
     timeout: float
     wait: _Wait | None
+    tls: ssl.SSLContext
+
+    def __repr__(self) -> str:
+        return f"<{self.method} {self.path}>"  # a crash report must not show the token
 
     @property
     def is_read(self) -> bool:
         return self.method == "GET"
+
+    def authorized_by(self, token: str) -> "_Request":
+        return self._replace(headers={"Authorization": "Bearer " + token} | self.headers) if token else self
 
     def check_cancelled(self) -> None:
         if self.wait:
@@ -357,7 +484,19 @@ class _Exchange(NamedTuple):
 
     def close(self) -> None:
         self.response.close()
-        self.link.close()
+        _discard(self.link)
+
+
+def _discard(link: http.client.HTTPConnection) -> None:
+    """Closes a connection that may have failed in this thread.
+
+    Python 3.13 to 3.15 can leave the failure in OpenSSL's error queue, where it breaks the thread's
+    other connections (CPython issue 148594). The start of a handshake clears that queue.
+    """
+    link.close()
+    if isinstance(link, http.client.HTTPSConnection):
+        with contextlib.suppress(ssl.SSLError):
+            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO(), True).do_handshake()
 
 
 class _Pool:
@@ -367,11 +506,12 @@ class _Pool:
         self._idle: deque[tuple[http.client.HTTPConnection, float]] = deque()
         self._pid = os.getpid()
 
-    def take(self) -> tuple[http.client.HTTPConnection | None, float]:
+    def take(self, tls: ssl.SSLContext) -> tuple[http.client.HTTPConnection | None, float]:
         """Returns the connection that was used last, and for how many seconds it has been idle."""
         for link, since in self._drain():
             idle_seconds = time.monotonic() - since
-            if idle_seconds < READ_IDLE_SECONDS and _is_quiet(link):
+            has_old_certificates = isinstance(link.sock, ssl.SSLSocket) and link.sock.context is not tls
+            if idle_seconds < READ_IDLE_SECONDS and not has_old_certificates and _is_quiet(link):
                 return link, idle_seconds
             link.close()
         return None, 0
@@ -425,7 +565,7 @@ def _send(link: http.client.HTTPConnection, request: _Request) -> _Exchange:
             link.request(request.method, request.path, request.body, request.headers)
             return _Exchange(link, link.getresponse(), sock)
     except BaseException:
-        link.close()
+        _discard(link)
         raise
 
 
@@ -493,31 +633,29 @@ def _failure_of(error: Exception, request: _Request, url: SplitResult) -> Unavai
 class Client:
     """Threads may share a client. A call retries for `timeout` seconds, but only if that is safe.
 
-    `ca`, `cert` and `key` are paths of PEM files. Omit `key` if it is in the file `cert`.
-    A write is also repeated after a proxy's own 408, 429 or 503, unless `retry_proxy_errors` is False.
+    `ca`, `cert` and `key` are paths of PEM files, which are reloaded when they change. Omit `key`
+    if it is in the file `cert`. `token_file` is reloaded when its token is rejected.
+
+    With `retry_proxy_errors`, a write other than an increment is also repeated after a proxy's own
+    408, 429 or 503, and can then be applied twice.
     """
 
-    def __init__(self, members: builtins.list[str], token: str | None = None, ca: str | None = None,
-                 timeout: float | None = 30, *, cert: str | None = None, key: str | None = None,
-                 retry_proxy_errors: bool = True) -> None:
+    def __init__(self, members: builtins.list[str], token: str | None = None, ca: _Path | None = None,
+                 timeout: float | None = 30, *, cert: _Path | None = None, key: _Path | None = None,
+                 token_file: _Path | None = None, retry_proxy_errors: bool = False) -> None:
         self.members = [_url_of(member) for member in members]
         if not self.members:
             raise ValueError("the list of members is empty")
-        if token and not isinstance(token, str):
-            raise TypeError("token must be a string")
-        if key and not cert:
-            raise ValueError("key needs cert")
         self.timeout = _timeout_of(timeout)
-        self.headers = {"Authorization": "Bearer " + token.strip()} if token else {}
-        self.tls = _tls_context_of(ca, cert, key)
+        self.headers: dict[str, str] = {}  # for every request
+        self._token = _Token(token, token_file)
+        self._tls_files = _TlsFiles(ca, cert, key)
         self.retry_proxy_errors = retry_proxy_errors
         self._leader: SplitResult | None = None  # where the last redirect has led
         self._unreachable = ""  # a leader for which the followers must forward
         self._pools: _PerProcess[dict[tuple[str, str], _Pool]] = _PerProcess(dict)
-        self._increments = _PerProcess(_IncrementQueues)
-        self._may_list_counters = True
-        self._waiters = _ClientWaiters()
-        self._waits: _Waits = self._waiters.waits
+        self._waits = _Waits()
+        self._contenders = _PerProcess(_Turns)  # the waiters of its locks
 
     def close(self, *, cancel: bool = False) -> None:
         """Closes the idle connections. With `cancel`, it also ends watches, long polls and lock waiters.
@@ -539,7 +677,6 @@ class Client:
 
     def get(self, key: str) -> Entry | None:
         got = self._retry("GET", _path_of(key))
-        _this_thread.read_key = key
         return None if got.status == 404 else Entry(key, got.body, _revision_of(got))
 
     def list(self, prefix: str = "", *, after: str = "", limit: int | None = None) -> builtins.list[Entry]:
@@ -564,144 +701,30 @@ class Client:
         got = self._retry("POST", "/txn", body="\n".join(map(_line_of, steps)).encode())
         return int(json.loads(_body_of(got))["revision"])
 
-    # ---- counters ----
-
     def increment(self, key: str, by: int = 1, *, ttl: int | None = None) -> int:
-        """Adds to a decimal counter exactly once, and returns its new value. A missing key is 0.
+        """Adds to a 64-bit decimal counter, and returns its new value. A missing key is 0.
 
-        `ttl` applies if the counter has none. Otherwise it keeps its remaining time, rounded up to
-        a second, so it does not expire as long as it changes more than once a second.
+        `ttl` applies only if the call creates the key. After UnknownOutcome, it may have counted.
         """
-        _path_of(key)
-        ttl = _integer("ttl", ttl)
-        if ttl is not None and not 1 <= ttl <= MAX_TTL_SECONDS:
-            raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
-        call = _Increment(operator.index(by), ttl, time.monotonic() + self.timeout, _this_thread.wait or _Wait())
-        with self._increments.get().turn(key, call) as queue:
-            if call.outcome is None:
-                self._serve_increments(key, queue)
-        if isinstance(call.outcome, Unavailable):
-            raise call.outcome
-        assert call.outcome is not None
-        return call.outcome
-
-    def _serve_increments(self, key: str, queue: builtins.list["_Increment"]) -> None:
-        """Runs in the thread of the first call. A call that gets no outcome has its own turn later."""
-        marker = f"{key}.pending-{uuid.uuid4()}"
-        pause = MIN_CONFLICT_SECONDS
+        path = f"{_path_of(key)}?increment={operator.index(by)}"
+        if (ttl := _integer("ttl", ttl)) is not None:
+            if not 1 <= ttl <= MAX_TTL_SECONDS:
+                raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
+            path += f"&ttl={ttl}"
         try:
-            while not self._try_increments(key, queue, marker):
-                if time.monotonic() >= queue[0].deadline:
-                    raise NotApplied(f"other clients keep changing {key}")
-                _sleep(random.uniform(0, pause))
-                pause = min(2 * pause, MAX_CONFLICT_SECONDS)
-        except NotApplied as error:
-            for call in queue.copy():
-                if isinstance(error, Untrusted) or time.monotonic() >= call.deadline:
-                    call.outcome = type(error)(str(error))
-            raise
-        with _cancellable_by(_QueueWait(queue)), contextlib.suppress(Unavailable, Rejected):
-            self._repeat([Step(marker, delete=True)])  # the marker also expires
-
-    def _try_increments(self, key: str, queue: builtins.list["_Increment"], marker: str) -> bool:
-        """Applies all queued calls in one swap. Returns False if another client was faster."""
-        old, ttl = self._read_counter(key)
-        number = int(old.value)
-        results: dict[_Increment, int] = {}
-        # A subclass may give the key a different meaning in each thread.
-        for call in queue[:1] if self._is_customized() else queue.copy():
-            number += call.by
-            results[call] = number
-            ttl = ttl or call.ttl
-        step = Step(key, f"{number:d}", old.etag, ttl)
-        try:
-            if not self._swap(step, marker, queue):
-                return False
-            for call, result in results.items():
-                call.outcome = result
-        except (NotApplied, Rejected, Cancelled):
-            raise
-        except BaseException as error:  # even after KeyboardInterrupt, no call may be repeated
-            for call in results:
-                call.outcome = UnknownOutcome(f"the increment of {key} ended with {error!r}")
-            raise
-        return True
-
-    def _is_customized(self) -> bool:
-        """Returns whether a subclass may rename keys. Its get alone may rather be a cache or a parser."""
-        return getattr(self.transaction, "__func__", None) is not type(self)._own_transaction
-
-    _own_transaction = transaction
-
-    def _get_for_counter(self, key: str) -> Entry | None:
-        return self.get(key) if self._is_customized() else Client.get(self, key)
-
-    def _read_counter(self, key: str) -> tuple[Entry, int | None]:
-        """Returns the counter and its remaining seconds. Only a listing shows both value and TTL."""
-        missing = Entry(key, b"0", 0)
-        if self._is_customized() or not self._may_list_counters:
-            _this_thread.read_key = key
-            entry = self._get_for_counter(key)
-            return (entry, self._seconds_left(_this_thread.read_key)) if entry else (missing, None)
-        try:
-            lines = _lines_of(self._retry("GET", f"/db/?prefix={quote(key)}&limit=1", _JSON_LINES))
+            return int(_body_of(self._attempt_until_answered(lambda: self.request("POST", path), None)))
         except Rejected as error:
-            if error.status != 403:
-                raise
-            self._may_list_counters = False  # the user may have permission for the exact key
-            return self._read_counter(key)
-        if not lines or quote(unquote_to_bytes(lines[0]["key"])) != quote(key):
-            return missing, None
-        return _entry_of(lines[0]), self._seconds_left(key) if _expires(lines[0]) else None
-
-    def _seconds_left(self, key: str) -> int | None:
-        got = self._retry("GET", "/ttl/" + quote(key, safe=""))
-        if got.status == 404:
-            return None
-        left_ms: int | None = json.loads(got.body)["left_ms"]
-        return None if left_ms is None else max(1, math.ceil(left_ms / 1000))
-
-    def _swap(self, step: Step, marker: str, queue: builtins.list["_Increment"]) -> bool:
-        """Returns whether the conditional step was applied. The marker tells if a response is lost."""
-        steps = [step, Step(marker, b"", 0, MARKER_SECONDS)]
-        expiry = time.monotonic() + MARKER_SECONDS
-        try:
-            self.transaction(steps)
-            return True
-        except Conflict:
-            return False
-        except UnknownOutcome as error:
-            doubt = error
-        try:
-            with _cancellable_by(_QueueWait(queue)):
-                back_off(doubt)
-                # Once a repetition has a response, the first attempt can no longer be applied.
-                self._repeat(steps)
-                is_applied = self._get_for_counter(marker) is not None
-        except (Unavailable, Rejected) as error:
-            raise UnknownOutcome(str(error)) from error
-        if time.monotonic() >= expiry:
-            raise UnknownOutcome(f"{marker} may have expired")
-        return is_applied
-
-    def _repeat(self, steps: builtins.list[Step]) -> None:
-        """Sends an idempotent transaction until it is applied or has a conflict."""
-        deadline = time.monotonic() + self.timeout
-        while True:
-            try:
-                with contextlib.suppress(Conflict):
-                    self.transaction(steps)
-                return
-            except UnknownOutcome as error:
-                if time.monotonic() >= deadline:
-                    raise
-                back_off(error)
+            if error._cause in ("not_a_number", "overflow"):
+                raise ValueError(f"{key} cannot be incremented: {error}") from error
+            if error._cause == "old_format" or "unknown parameter" in str(error):
+                error.args = (f"{error}; to use increment, upgrade all servers to 0.10.0 or later",)
+            raise
 
     # ---- requests ----
 
     def _retry(self, method: str, path: str, headers: dict[str, str] | None = None,
                body: bytes | None = None) -> Response:
-        doubts: builtins.list[Unavailable] = []  # repeated attempts that may have been applied
+        doubts: builtins.list[Unavailable] | None = [] if self.retry_proxy_errors else None
         try:
             got = self._attempt_until_answered(lambda: self.request(method, path, headers, body), doubts)
         except (NotApplied, Rejected, Cancelled) as error:
@@ -714,7 +737,9 @@ class Client:
             raise doubts[0]
         raise Conflict("a key does not have the expected ETag")
 
-    def _attempt_until_answered(self, attempt: Callable[[], Response], doubts: builtins.list[Unavailable]) -> Response:
+    def _attempt_until_answered(self, attempt: Callable[[], Response],
+                                doubts: builtins.list[Unavailable] | None) -> Response:
+        """Only with a list for `doubts` does it retry after a proxy's refusals, which it adds there."""
         deadline = time.monotonic() + self.timeout
         unusable: dict[SplitResult, NotApplied] = {}
         while True:
@@ -722,7 +747,7 @@ class Client:
                 return attempt()
             except Unavailable as error:
                 if not isinstance(error, NotApplied):
-                    if not (self.retry_proxy_errors and _is_proxy_refusal(error)):
+                    if doubts is None or not _is_proxy_refusal(error):
                         raise
                     doubts.append(error)
                 if isinstance(error, NotApplied) and error._unusable:
@@ -748,7 +773,7 @@ class Client:
 
     def _connect(self, url: SplitResult, request: _Request) -> http.client.HTTPConnection:
         seconds = min(request.timeout, CONNECT_SECONDS)
-        link = (http.client.HTTPSConnection(url.netloc, timeout=seconds, context=self.tls)
+        link = (http.client.HTTPSConnection(url.netloc, timeout=seconds, context=request.tls)
                 if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=seconds))
         try:
             if request.wait:
@@ -763,7 +788,7 @@ class Client:
         """Sends the request on a kept connection, or else on a new one."""
         if not request.is_read:
             return _send(self._link_for_write(url, request), request)
-        link, _ = self._pool_of(url).take()
+        link, _ = self._pool_of(url).take(request.tls)
         if link is not None:
             try:
                 return _send(link, request)
@@ -775,7 +800,7 @@ class Client:
 
     def _link_for_write(self, url: SplitResult, request: _Request) -> http.client.HTTPConnection:
         """A write cannot be repeated, so it needs a connection that has just proved to work."""
-        link, idle_seconds = self._pool_of(url).take()
+        link, idle_seconds = self._pool_of(url).take(request.tls)
         if link is None:
             return self._connect(url, request)
         if idle_seconds < WRITE_IDLE_SECONDS:
@@ -813,7 +838,23 @@ class Client:
     @contextlib.contextmanager
     def _open(self, method: str, path: str, headers: dict[str, str], body: bytes | None,
               timeout: float, wait: _Wait | None) -> Iterator[http.client.HTTPResponse]:
-        request = _Request(method, path, self.headers | headers, body, timeout, wait)
+        """Repeats the request once if its token is rejected and the token file has a new one."""
+        request = _Request(method, path, self.headers | headers, body, timeout, wait, self._tls_files.context())
+        token = self._token.value
+        with contextlib.ExitStack() as stack:
+            try:
+                got = stack.enter_context(self._follow_redirects(request.authorized_by(token)))
+            except Rejected as error:
+                if error.status != 401:
+                    raise
+                with _cancellable_by(wait):
+                    if not self._token.replace(token, min(self.timeout, TOKEN_FILE_SECONDS)):
+                        raise
+                got = stack.enter_context(self._follow_redirects(request.authorized_by(self._token.value)))
+            yield got
+
+    @contextlib.contextmanager
+    def _follow_redirects(self, request: _Request) -> Iterator[http.client.HTTPResponse]:
         request.check_cancelled()
         first = self.members[0]
         url = first if request.is_read else self._leader or first
@@ -845,13 +886,14 @@ class Client:
             self._pool_of(url).close()
             raise _failure_of(error, request, url) from error
 
-    def request(self, method: str, path: str, headers: dict[str, str] | None = None, body: _Body = None,
+    def request(self, method: str, path: str, headers: dict[str, str] | None = None, body: str | bytes | None = None,
                 timeout: float = REQUEST_SECONDS) -> Response:
         """Makes one attempt. After Unavailable, the next request goes to another member."""
         wait = _this_thread.wait
         if _is_long_poll(method, path):
             wait = self._waits.add(wait or _Wait())
-        with self._open(method, path, headers or {}, _content_of(body), timeout, wait) as got:
+        content = None if body is None else _bytes_of(body)
+        with self._open(method, path, headers or {}, content, timeout, wait) as got:
             return Response(got.status, got.getheader("ETag", '"0"'), got.read())
 
     # ---- watches ----
@@ -914,66 +956,6 @@ class Client:
                 yield holder
 
 
-@dataclasses.dataclass(eq=False)
-class _Increment:
-    """One call of Client.increment."""
-    by: int
-    ttl: int | None
-    deadline: float
-    wait: _Wait
-    outcome: int | Unavailable | None = None
-
-
-class _QueueWait(_Wait):
-    """For work that serves all calls of a queue. It ends between two attempts, if nobody waits."""
-
-    def __init__(self, queue: list[_Increment]) -> None:
-        super().__init__()
-        self._queue = queue
-        self._earliest_end = time.monotonic() + CLEAN_UP_SECONDS
-
-    def check(self) -> None:
-        if time.monotonic() < self._earliest_end:
-            return
-        if all(call.wait.is_cancelled for call in self._queue.copy()):
-            raise Cancelled("the increments were cancelled")
-
-
-class _IncrementQueues:
-    """Group commit: the first call in a key's queue does the work of those behind it."""
-
-    def __init__(self) -> None:
-        self._mutex = threading.RLock()
-        self._queues: dict[str, list[_Increment]] = {}
-
-    @contextlib.contextmanager
-    def turn(self, key: str, call: _Increment) -> Iterator[list[_Increment]]:
-        """Waits until the call is first in its queue, or has left it with an outcome."""
-        try:
-            with self._mutex:
-                queue = self._queues.setdefault(key, [])
-                queue.append(call)
-            call.wait.until(lambda: call not in queue or queue[:1] == [call], math.inf)
-            yield queue
-        finally:
-            with self._mutex:
-                self._leave(key, call)
-
-    def _leave(self, key: str, call: _Increment) -> None:
-        queue = self._queues.get(key, [])
-        if call not in queue:
-            return
-        if queue[0] is not call:  # it was interrupted while waiting
-            queue.remove(call)
-            return
-        served = [other for other in queue[1:] if other.outcome is not None]
-        queue[:] = [other for other in queue[1:] if other.outcome is None]
-        if not queue:
-            del self._queues[key]
-        for other in served + queue[:1]:
-            other.wait.wake()
-
-
 # ---- responses ----
 
 def _check_status(got: http.client.HTTPResponse) -> None:
@@ -989,7 +971,7 @@ def _check_status(got: http.client.HTTPResponse) -> None:
     if got.status >= 500 and not is_from_raftd:
         raise UnknownOutcome(message)
     error = Rejected(message)
-    error.status = got.status
+    error.status, error._cause = got.status, got.getheader("Raftd-Cause", "")
     raise error
 
 
@@ -1034,58 +1016,33 @@ def _url_of(member: str) -> SplitResult:
     url = urlsplit(str(member))
     if url.scheme not in ("http", "https") or not url.hostname or url.port == 0:
         raise ValueError("members must be a list of URLs such as https://alpha:4001")
+    if url.username is not None:  # errors name the address
+        raise ValueError("a member's URL must not contain credentials: pass token or token_file")
     return url
 
 
-def _tls_context_of(ca: str | None, cert: str | None, key: str | None) -> ssl.SSLContext:
-    with _explaining("ca must be the path of a PEM file, such as the cluster's ca.pem"):
-        tls = ssl.create_default_context(cafile=ca)
-    if cert:
-        with _explaining("cert must be the path of a PEM file, with its private key there or in the file key"):
-            tls.load_cert_chain(cert, key)
-    return tls
-
-
-@contextlib.contextmanager
-def _explaining(advice: str) -> Iterator[None]:
-    """The errors of the ssl module do not say which file is at fault."""
-    try:
-        yield
-    except OSError as error:
-        error.strerror = f"{error.strerror}: {advice}"
-        raise
-
-
-def _check_seconds(name: str, seconds: object) -> None:
-    if not isinstance(seconds, numbers.Real):
-        raise TypeError(f"{name} must be a number of seconds, not {seconds!r}")
-    if math.isnan(seconds):
+def _seconds(name: str, value: float) -> float:
+    if not isinstance(value, numbers.Real):
+        raise TypeError(f"{name} must be a number of seconds, not {type(value).__name__}")
+    if math.isnan(value):
         raise ValueError(f"{name} is NaN")
+    return value
 
 
 def _timeout_of(seconds: float | None) -> float:
-    """None, NaN and empty text, as from a setting that is missing, mean no limit."""
-    if seconds is None or f"{seconds}" == "":
-        return math.inf
-    try:
-        number = float(seconds)
-    except (TypeError, ValueError):
-        raise TypeError(f"timeout must be a number of seconds, not {seconds!r}") from None
-    return math.inf if math.isnan(number) else number
+    return math.inf if seconds is None else _seconds("timeout", seconds)
 
 
-def _integer(name: str, value: object) -> int | None:
-    """Also accepts decimal text, such as a revision that was saved in a file."""
+def _integer(name: str, value: int | None) -> int | None:
     if value is None:
         return None
-    text = f"{value}"  # in Python 3.10, str() returns the name of an IntEnum
-    if not re.fullmatch(r"-?[0-9]+", text):
-        raise TypeError(f"{name} must be an integer, not {value!r}")
-    return int(text)
+    if isinstance(value, bool) or not isinstance(value, numbers.Integral):
+        raise TypeError(f"{name} must be an integer, not {type(value).__name__}")
+    return int(value)
 
 
 def _quoted(name: str, text: str) -> str:
-    if not isinstance(text, (str, bytes, bytearray)):
+    if not isinstance(text, str):
         raise TypeError(f"{name} must be a string, not {type(text).__name__}")
     return quote(text)
 
@@ -1109,24 +1066,10 @@ def _bytes_of(value: str | bytes) -> bytes:
         raise TypeError(f"a value must be a string or bytes, not {type(value).__name__}") from None
 
 
-def _content_of(body: Any) -> bytes | None:
-    """Reads any body that http.client accepts, so that it can be sent again after a redirect."""
-    if hasattr(body, "read"):
-        body = body.read()
-    if body is None or isinstance(body, bytes):
-        return body
-    if isinstance(body, str):
-        return body.encode("latin-1")
-    try:
-        return bytes(memoryview(body))
-    except TypeError:
-        return b"".join(body)
-
-
 def _line_of(step: Step) -> str:
-    if not all(hasattr(step, field) for field in Step._fields):
+    if not isinstance(step, Step):
         raise TypeError(f"a transaction consists of Step objects, not {type(step).__name__}")
-    if step.delete and step.delete is not True:
+    if not isinstance(step.delete, bool):
         raise TypeError(f"delete must be True or False, not {step.delete!r}")
     value = None if step.value is None else base64.b64encode(_bytes_of(step.value)).decode()
     line = {"key": _quoted("key", step.key), "value_base64": value, "etag": _integer("etag", step.etag),
@@ -1151,7 +1094,7 @@ def _fail_over(client: Client, until: float, action: Callable[[], object]) -> No
 
 
 class _Claim:
-    """A key with a TTL and a unique value, which a thread renews: a lock's key, or a ticket."""
+    """A key with a TTL, which a thread renews. A lock's key and a ticket have a unique value."""
 
     def __init__(self, client: Client, key: str, ttl: float, value: bytes) -> None:
         self.key = key
@@ -1182,20 +1125,22 @@ class _Claim:
             self._renewer.start()
         return None
 
-    def release(self) -> None:
-        """Deletes a key that was held, and retries until it expires anyway."""
-        self._done.set()
-        if self._renewer.is_alive():
-            self._renewer.join()
+    def release(self) -> bool:
+        """Deletes the key, and retries until it expires anyway. Returns False if it had been lost."""
+        was_held = self.held()
+        self._stop_renewing()
+        may_be_deleted = False
         while time.monotonic() < self._deadline():
             try:
-                self._if_mine("DELETE")
-                return
+                was_mine = self._if_mine("DELETE") or may_be_deleted
+                return was_held and was_mine
             except Unavailable as error:
+                may_be_deleted |= isinstance(error, UnknownOutcome)
                 back_off(error)
             except Rejected as error:
                 log.error("raftd: %s", error)
-                return
+                break
+        return was_held and self._renewed > -math.inf  # the last renewal may have found it lost
 
     def abandon(self) -> None:
         """Makes a brief effort to delete a key that may have been created."""
@@ -1203,6 +1148,11 @@ class _Claim:
         if self._may_exist:
             with _cancellable_by(None), contextlib.suppress(Unavailable, Rejected):
                 _fail_over(self._client, time.monotonic(), self._delete)
+
+    def _stop_renewing(self) -> None:
+        self._done.set()
+        if self._renewer.is_alive():
+            self._renewer.join()
 
     def _deadline(self) -> float:
         return self._renewed + 0.9 * self._ttl  # a tenth is left for the work to stop
@@ -1243,16 +1193,19 @@ class _Claim:
         sent = time.monotonic()
         self._renewed = sent if self._if_mine("PATCH") else -math.inf
 
+    def _maintain(self) -> None:
+        if self.held():
+            self._renew()
+
     def _seconds_to_renewal(self) -> float:
         if not self.held():
-            return self._ttl / 6  # a waiter may take its ticket again
+            return self._ttl / 6  # a ticket or a registration may be created again
         return self._renewed + self._ttl / 6 - time.monotonic()
 
     def _keep_alive(self) -> None:
         while not self._done.wait(self._seconds_to_renewal()):
             try:
-                if self.held():
-                    self._renew()
+                self._maintain()
             except Unavailable as error:
                 back_off(error)
             except Rejected as error:
@@ -1284,14 +1237,6 @@ class _Turns:
                 queue[0].wake()
             else:
                 del self._queues[key]
-
-
-class _ClientWaiters:
-    """What the locks of one client share."""
-
-    def __init__(self) -> None:
-        self.waits = _Waits()
-        self.contenders = _PerProcess(_Turns)
 
 
 def _executor_job() -> FrameType | None:
@@ -1337,12 +1282,11 @@ class _BaseLock:
     def __init__(self, client: Client, key: str, ttl: int = 30, timeout: float | None = math.inf, *,
                  fair: bool = False, value: str | bytes | None = None) -> None:
         _path_of(key)
-        _check_seconds("ttl", ttl)
-        if fair and fair != 1:
+        if not isinstance(fair, bool):
             raise TypeError(f"fair must be True or False, not {fair!r}")
         self.key = key
         self.fence = 0  # the fencing token, which increases with each holder
-        self._client, self._ttl, self._timeout = client, ttl, _timeout_of(timeout)
+        self._client, self._ttl, self._timeout = client, _seconds("ttl", ttl), _timeout_of(timeout)
         self._label = b"" if value is None else _bytes_of(value) + b"\n"
         self._ticket_prefix = key + ".waiting-" if fair else ""
         self._claim: _Claim | None = None  # that of the current or last holder
@@ -1350,8 +1294,6 @@ class _BaseLock:
         self._turns = _PerProcess(_Turns)
         self._waits = _Waits()
         self._is_cancelled = False
-        shared = getattr(client, "_waiters", None)  # a program may pass its own wrapper of a Client
-        self._of_client = shared if isinstance(shared, _ClientWaiters) else _ClientWaiters()
 
     def held(self) -> bool:
         """Check this before each step of the work. It does not block."""
@@ -1363,7 +1305,7 @@ class _BaseLock:
         self._waits.cancel()
 
     def _new_wait(self) -> _Wait:
-        wait = self._waits.add(self._of_client.waits.add(_Wait()))
+        wait = self._waits.add(self._client._waits.add(_Wait()))
         if self._is_cancelled:
             wait.cancel()
         return wait
@@ -1377,21 +1319,24 @@ class _BaseLock:
         self.fence, self._claim = hold.claim.etag, hold.claim
 
     def _pop(self) -> _Hold | None:
-        """Ends the innermost statement. Returns it if _release must follow."""
+        """Ends the innermost statement. _release must follow, unless it _is_shared."""
         holds = self._holds.get()
         if not holds:  # in the child of a fork, the lock is still the parent's
             return None
         hold = holds.pop()
         if holds:
             self.fence, self._claim = holds[-1].claim.etag, holds[-1].claim
-            if self._claim is hold.claim:
-                return None
         return hold
 
-    def _release(self, hold: _Hold) -> None:
+    def _is_shared(self, hold: _Hold) -> bool:
+        """Returns whether an enclosing statement has the same claim."""
+        return self._claim_of(hold.owner) is hold.claim
+
+    def _release(self, hold: _Hold) -> bool:
+        """Returns False if the lock had been lost."""
         try:
             with _cancellable_by(None):
-                hold.claim.release()
+                return hold.claim.release()
         finally:
             self._turns.get().leave(self.key, hold.wait)
 
@@ -1420,7 +1365,7 @@ class _BaseLock:
         return claim
 
     def _acquire(self, claim: _Claim, identity: bytes, wait: _Wait, until: float) -> None:
-        ticket, contenders = None, self._of_client.contenders.get()
+        ticket, contenders = None, self._client._contenders.get()
         try:
             if self._ticket_prefix:
                 ticket = _Claim(self._client, self._ticket_prefix + os.urandom(8).hex(), self._ttl, identity)
@@ -1488,6 +1433,8 @@ class Lock(_BaseLock):
     has lost the lock. Another asyncio task or executor job in the holder's thread gets a
     RuntimeError, because waiting would block the holder too.
 
+    The statement raises LockLost if the lock was lost during it, unless its block has raised.
+
     With `fair`, each waiter creates a ticket, the key KEY.waiting-ID, and lets the waiters with
     older tickets go first. KEY alone decides who holds the lock.
 
@@ -1508,29 +1455,116 @@ class Lock(_BaseLock):
         self._push(_Hold(thread, claim, wait))
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, kind: object = None, *_: object) -> None:
         hold = self._pop()
         if not self._holds.get():
             self._context = None
-        if hold:
-            self._release(hold)
+        if hold is None:
+            return
+        was_held = hold.claim.held() if self._is_shared(hold) else self._release(hold)
+        if kind is None and not was_held:
+            raise LockLost(f"the lock {self.key} was lost during the work")
+
+
+# ---- keys that are kept alive ----
+
+class _Registration(_Claim):
+    """A claim that is created again if it vanishes. Its value is not unique, so its ETag identifies it."""
+    _is_in_doubt = False  # a write with an unknown outcome may have created the key
+
+    def register(self) -> None:
+        sent = time.monotonic()
+        got = self._client._retry("PUT", f"{self._path}?ttl={self._ttl}", body=self._value)
+        if got.status not in (201, 204):
+            raise Rejected(f"{got.status}: this is not the client port of raftd")
+        self.etag, self._renewed = _revision_of(got), sent
+        self._renewer.start()
+
+    def unregister(self) -> None:
+        with _cancellable_by(None):
+            self.release()
+            if self._is_in_doubt:
+                self.abandon()
+
+    def _maintain(self) -> None:
+        self._renew()  # also after the deadline, because a new leader may have kept the key
+        if not self.held():
+            self._register_again()
+        self._is_in_doubt = False
+
+    def _register_again(self) -> None:
+        if self._is_in_doubt:
+            self.take()
+            return
+        try:
+            self._create()
+        except UnknownOutcome:
+            self._is_in_doubt = True
+            raise
+
+
+class _BaseKeepAlive:
+    """What KeepAlive and AsyncKeepAlive share."""
+
+    def __init__(self, client: Client, key: str, value: str | bytes, ttl: int = 30) -> None:
+        _path_of(key)
+        self.key = key
+        self._client, self._value, self._ttl = client, _bytes_of(value), _seconds("ttl", ttl)
+        self._in_use: _PerProcess[dict[str, _Registration]] = _PerProcess(dict)
+
+    def held(self) -> bool:
+        """Returns whether the key is known to be registered. It does not block."""
+        registration = self._in_use.get().get(self.key)
+        return registration is not None and registration.held()
+
+    def _begin(self) -> _Registration:
+        registration = _Registration(self._client, self.key, self._ttl, self._value)
+        if self._in_use.get().setdefault(self.key, registration) is not registration:
+            raise RuntimeError(f"another with statement is keeping {self.key} alive")
+        return registration
+
+    def _end(self) -> _Registration | None:
+        """Returns None in the child of a fork, where the key is still the parent's."""
+        return self._in_use.get().pop(self.key, None)
+
+
+class KeepAlive(_BaseKeepAlive):
+    """Puts a key with a TTL in seconds, and renews it for the duration of one `with` statement.
+
+    A key that vanishes is created again. One that another client has replaced is left alone.
+    """
+
+    def __enter__(self) -> "KeepAlive":
+        registration = self._begin()
+        try:
+            registration.register()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if registration := self._end():
+            registration.unregister()
 
 
 # ---- asyncio ----
 
+_ASYNC_NAMES = ["AsyncClient", "AsyncKeepAlive", "AsyncLock", "AsyncWatch"]
+
 if TYPE_CHECKING:
     from raftd_client.aio import AsyncClient as AsyncClient  # type: ignore[import]  # noqa: F401
-    from raftd_client.aio import AsyncLock as AsyncLock, AsyncWatch as AsyncWatch  # noqa: F401
+    from raftd_client.aio import AsyncKeepAlive as AsyncKeepAlive, AsyncLock as AsyncLock  # noqa: F401
+    from raftd_client.aio import AsyncWatch as AsyncWatch  # noqa: F401
 else:
-    # "import *" must not replace a program's own imports with those that release 0.8.0 lacked.
-    __all__ = [name for name in globals() if not name.startswith("_") and name not in (
-        "concurrent", "importlib", "inspect", "socket", "weakref", "Empty", "FrameType", "Generator", "SimpleQueue",
-        "TYPE_CHECKING")]
+    __all__ = ["Cancelled", "Client", "Conflict", "Entry", "Holder", "KeepAlive", "Lock", "LockLost", "LockTimeout",
+               "LockUnavailable", "NotApplied", "Rejected", "Response", "Step", "Unavailable", "UnknownOutcome",
+               "Untrusted", "Update", "Watch"]
     if "__path__" in globals():
-        __all__ += ["AsyncClient", "AsyncLock", "AsyncWatch"]
+        __all__ += _ASYNC_NAMES
 
     def __getattr__(name):
         """Imports the second file on demand, so that a copy of this one works alone."""
-        if name not in ("AsyncClient", "AsyncLock", "AsyncWatch"):
+        if name not in _ASYNC_NAMES:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         return getattr(importlib.import_module(__name__ + (".aio" if "__path__" in globals() else "_aio")), name)

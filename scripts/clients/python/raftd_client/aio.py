@@ -1,4 +1,4 @@
-"""AsyncClient and AsyncLock, which raftd_client exports. See raftd-recipes(7).
+"""AsyncClient, AsyncLock and AsyncKeepAlive, which raftd_client exports. See raftd-recipes(7).
 
 They run the blocking client in threads of their own. Whatever waits gets a separate thread, so it
 delays neither the short calls nor the event loop's executor.
@@ -93,12 +93,12 @@ class AsyncClient:
     A cancelled write is not retried, but may have been applied, as after UnknownOutcome.
     """
 
-    def __init__(self, members: builtins.list[str], token: str | None = None, ca: str | None = None,
-                 timeout: float | None = 30, *, cert: str | None = None, key: str | None = None,
-                 retry_proxy_errors: bool = True) -> None:
-        self.blocking = core.Client(members, token, ca, timeout, cert=cert, key=key,
+    def __init__(self, members: builtins.list[str], token: str | None = None, ca: core._Path | None = None,
+                 timeout: float | None = 30, *, cert: core._Path | None = None, key: core._Path | None = None,
+                 token_file: core._Path | None = None, retry_proxy_errors: bool = False) -> None:
+        self.blocking = core.Client(members, token, ca, timeout, cert=cert, key=key, token_file=token_file,
                                     retry_proxy_errors=retry_proxy_errors)
-        self._executor = core._PerProcess(lambda: concurrent.futures.ThreadPoolExecutor(MAX_CALLS, "raftd"))
+        self._executor = core._PerProcess(functools.partial(concurrent.futures.ThreadPoolExecutor, MAX_CALLS, "raftd"))
 
     async def close(self, *, cancel: bool = True) -> None:
         """Unlike that of Client, it ends watches, long polls and lock waiters by default."""
@@ -134,8 +134,8 @@ class AsyncClient:
     async def holder(self, key: str) -> core.Holder | None:
         return await self._call(lambda: self.blocking.holder(key))
 
-    async def request(self, method: str, path: str, headers: dict[str, str] | None = None, body: core._Body = None,
-                      timeout: float = core.REQUEST_SECONDS) -> core.Response:
+    async def request(self, method: str, path: str, headers: dict[str, str] | None = None,
+                      body: str | bytes | None = None, timeout: float = core.REQUEST_SECONDS) -> core.Response:
         action = functools.partial(self.blocking.request, method, path, headers, body, timeout)
         if core._is_long_poll(method, path):
             return await self._poll(action)
@@ -171,6 +171,38 @@ class AsyncClient:
             wait.cancel()
 
 
+def _blocking_of(client: AsyncClient) -> core.Client:
+    if not isinstance(client, AsyncClient):
+        raise TypeError(f"client must be an AsyncClient, not {type(client).__name__}")
+    return client.blocking
+
+
+async def _enter(action: Callable[[], _T], wait: core._Wait, undo: Callable[[_T], object]) -> _T:
+    """Runs the action in a thread. It cleans up itself, unless it succeeds before it is cancelled."""
+    job = core._in_thread(action, daemon=True)
+
+    def undo_success() -> None:
+        if job.exception() is None:
+            undo(job.result())
+    try:
+        await _end_of(job)
+    except BaseException as error:
+        wait.cancel()
+        await _leave(undo_success, type(error))
+        raise
+    return job.result()
+
+
+async def _leave(action: Callable[[], _T], kind: object) -> _T | None:
+    """Cleans up in a thread that survives a cancellation. `kind` is the type of a pending exception."""
+    if sys.is_finalizing():  # no thread can start; the keys expire
+        return None
+    job = core._in_thread(action, daemon=False)
+    if kind is GeneratorExit:  # a coroutine that is being closed must not wait
+        return None
+    return await _result_of(job)
+
+
 class AsyncLock(core._BaseLock):
     """Lock for `async with`. Tasks that share it take turns, and the holding task may enter it again.
 
@@ -180,38 +212,40 @@ class AsyncLock(core._BaseLock):
 
     def __init__(self, client: AsyncClient, key: str, ttl: int = 30, timeout: float | None = math.inf, *,
                  fair: bool = False, value: str | bytes | None = None) -> None:
-        if not isinstance(client, AsyncClient):
-            raise TypeError(f"AsyncLock needs an AsyncClient, not {type(client).__name__}")
-        super().__init__(client.blocking, key, ttl, timeout, fair=fair, value=value)
+        super().__init__(_blocking_of(client), key, ttl, timeout, fair=fair, value=value)
 
     async def __aenter__(self) -> "AsyncLock":
         task, wait = asyncio.current_task(), self._new_wait()
         claim = outer = self._claim_of(task)
         if claim is None or not claim.held():
-            job = core._in_thread(lambda: self._obtain(wait, outer), daemon=True)
-            try:
-                await _end_of(job)
-            except BaseException as error:
-                if sys.is_finalizing():  # no thread can start; the keys expire
-                    raise
-                wait.cancel()
-                undoing = core._in_thread(lambda: self._undo(job, wait), daemon=False)
-                if not isinstance(error, GeneratorExit):
-                    await _end_of(undoing)
-                raise
-            claim = job.result()
+            claim = await _enter(lambda: self._obtain(wait, outer), wait, lambda won: self._abandon(won, wait))
         self._push(core._Hold(task, claim, wait))
         return self
 
-    def _undo(self, job: concurrent.futures.Future[core._Claim], wait: core._Wait) -> None:
-        """The job cleans up itself, unless it has succeeded before it was cancelled."""
-        if job.exception() is None:
-            self._abandon(job.result(), wait)
-
     async def __aexit__(self, kind: object = None, *_: object) -> None:
         hold = self._pop()
-        if hold is None or sys.is_finalizing():
+        if hold is None:
             return
-        job = core._in_thread(functools.partial(self._release, hold), daemon=False)
-        if kind is not GeneratorExit:  # a coroutine that is being closed must not wait
-            await _result_of(job)
+        was_held = hold.claim.held() if self._is_shared(hold) else await _leave(lambda: self._release(hold), kind)
+        if kind is None and was_held is False:
+            raise core.LockLost(f"the lock {self.key} was lost during the work")
+
+
+class AsyncKeepAlive(core._BaseKeepAlive):
+    """KeepAlive for `async with`. A cancelled task first deletes its key, as with AsyncLock."""
+
+    def __init__(self, client: AsyncClient, key: str, value: str | bytes, ttl: int = 30) -> None:
+        super().__init__(_blocking_of(client), key, value, ttl)
+
+    async def __aenter__(self) -> "AsyncKeepAlive":
+        registration, wait = self._begin(), core._Wait()
+        try:
+            await _enter(core._cancellable_by(wait)(registration.register), wait, lambda _: registration.unregister())
+        except BaseException:
+            self._end()
+            raise
+        return self
+
+    async def __aexit__(self, kind: object = None, *_: object) -> None:
+        if registration := self._end():
+            await _leave(registration.unregister, kind)
