@@ -12,7 +12,7 @@ import {buffer as readAll} from 'node:stream/consumers';
 import {setImmediate as nextIteration, setTimeout as delay} from 'node:timers/promises';
 import {createSecureContext} from 'node:tls';
 import {urlToHttpOptions} from 'node:url';
-import {inspect, promisify, types} from 'node:util';
+import {promisify, types} from 'node:util';
 
 /** @import {LookupAddress} from 'node:dns' */
 /** @import {LookupFunction, Socket} from 'node:net' */
@@ -31,7 +31,6 @@ const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire
 const CLEAN_UP_PAUSE_MS = 200; // before such a request is repeated on a member that has refused it
 const MAX_TIMER_MS = 2 ** 31 - 1;
 const MAX_TTL_SECONDS = 9e9;
-const MARKER_SECONDS = 600; // how long the marker of an interrupted increment remains
 
 /** A temporary failure: one of the next two. */
 export class Unavailable extends Error {}
@@ -152,7 +151,7 @@ const cancelCall = handle => handle.abort(new Cancelled('the call was cancelled'
 function cancellable(client, options, generate) {
   const handle = new AbortController(), closing = closingOf(client).signal;
   async function* run() {
-    const signal = anyOf(handle.signal, toSignal(toObject(options).signal), closing);
+    const signal = anyOf(handle.signal, checkSignal(checkObject(options).signal), closing);
     try {
       yield* generate(signal);
     } catch (error) {
@@ -187,91 +186,70 @@ async function backOff(error, signal) {
 
 // ---- arguments ----
 
-/** @param {string} name @param {string} expected @param {unknown} value */
-function wrongType(name, expected, value) {
-  return new TypeError(`${name} must be ${expected}, not ${inspect(value, {depth: 0}).slice(0, 60)}`);
-}
-
 /**
- * Also accepts a falsy value, which results from an expression such as `ttl && {ttl}`.
- * @template T @param {T} value @returns {T}
+ * The message omits the value, which may be a secret.
+ * @param {string} name @param {string} expected
  */
-function toObject(value, name = 'the options') {
-  if (!value) return /** @type {T} */ ({});
-  if (typeof value !== 'object' || Symbol.iterator in Object(value)) throw wrongType(name, 'an object', value);
+const wrongType = (name, expected) => new TypeError(`${name} must be ${expected}`);
+
+/** @template T @param {T} value @returns {T} */
+function checkObject(value, name = 'the options') {
+  if (typeof value !== 'object' || value === null || Symbol.iterator in value) throw wrongType(name, 'an object');
   return value;
 }
 
-/**
- * Also accepts a BigInt, or a numeric string such as an environment variable.
- * @param {unknown} value @param {string} name
- */
-function toNumber(value, name, min = -Infinity, max = Infinity) {
-  const isConvertible = ['number', 'bigint', 'string'].includes(typeof value) && value !== '';
-  const number = isConvertible ? Number(value) : NaN;
-  if (Number.isNaN(number)) throw wrongType(name, 'a number', value);
-  if (number < min || number > max) throw new RangeError(`${name} must be from ${min} to ${max}, not ${value}`);
-  return number;
+/** @param {unknown} value @param {string} name */
+function checkString(value, name) {
+  if (typeof value !== 'string') throw wrongType(name, 'a string');
+  return value;
 }
 
 /** @param {unknown} value @param {string} name */
-function toInteger(value, name, min = 0, max = Number.MAX_SAFE_INTEGER) {
-  const number = toNumber(value, name, min, max);
-  if (!Number.isInteger(number)) throw new RangeError(`${name} must be an integer, not ${value}`);
+function checkBoolean(value, name) {
+  if (typeof value !== 'boolean') throw wrongType(name, 'true or false');
+  return value;
+}
+
+/** @param {unknown} value @param {string} name */
+function checkNumber(value, name, min = -Infinity, max = Infinity) {
+  if (typeof value !== 'number' || Number.isNaN(value)) throw wrongType(name, 'a number');
+  if (value < min || value > max) throw new RangeError(`${name} must be from ${min} to ${max}, not ${value}`);
+  return value;
+}
+
+/** @param {unknown} value @param {string} name */
+function checkInteger(value, name, min = 0, max = Number.MAX_SAFE_INTEGER) {
+  const number = checkNumber(value, name, min, max);
+  if (!Number.isInteger(number)) throw new RangeError(`${name} must be an integer, not ${number}`);
   return number;
 }
 
-/**
- * NaN results from Number() of an environment variable that is not set.
- * @param {unknown} value
- */
-const isUnset = value => value === undefined || value === null || Number.isNaN(value);
+/** @param {unknown} ttl */
+const checkTtl = ttl => checkInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
 
-/** @param {unknown} ttl @returns {number | undefined} undefined: the key is permanent */
-const toTtl = ttl => isUnset(ttl) || ttl === Infinity ? undefined : toInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
-
-/** @param {unknown} seconds NaN: no limit; any other falsy value: 0 */
-const toTimeout = seconds => Number.isNaN(seconds) ? Infinity : toNumber(seconds || 0, 'timeout');
-
-/** @param {any} signal @returns {AbortSignal | undefined} */
-function toSignal(signal) {
-  if (!signal) return undefined;
-  if (!(signal instanceof AbortSignal)) throw wrongType('signal', 'an AbortSignal', signal);
+/** @param {AbortSignal | undefined} signal */
+function checkSignal(signal) {
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw wrongType('signal', 'an AbortSignal');
   return signal;
 }
 
-/**
- * Accepts whatever has a meaningful text form, such as a number or a URL.
- * @param {unknown} value @param {string} name
- */
-function toText(value, name) {
-  const meaningless = [undefined, Object.prototype.toString, Array.prototype.toString, Function.prototype.toString];
-  if (meaningless.includes(Object(value).toString)) throw wrongType(name, 'a string', value);
-  return String(value);
-}
+/** @param {unknown} value @returns {value is string | Uint8Array} */
+const isStringOrBytes = value => typeof value === 'string' || types.isUint8Array(value);
 
-/**
- * Buffer.from alone would silently turn each element of any array into one byte.
- * @param {any} value
- */
-function toBytes(value) {
-  if (typeof value === 'string' || types.isStringObject(value) || types.isDate(value)) return Buffer.from(value);
-  if (types.isAnyArrayBuffer(value) || value?.BYTES_PER_ELEMENT === 1) return Buffer.from(value);
-  const elements = value?.type === 'Buffer' ? value.data : value; // the JSON form of a Buffer
-  if (Array.isArray(elements) && elements.every(byte => byte === (byte & 255))) return Buffer.from(elements);
-  throw wrongType('a value', 'a string or a Uint8Array', value);
+/** @param {unknown} value */
+function toBytes(value, name = 'a value') {
+  if (!isStringOrBytes(value)) throw wrongType(name, 'a string or a Uint8Array');
+  return Buffer.from(value);
 }
 
 /** @param {Body | undefined} body @returns {Promise<{bytes?: Uint8Array, type?: string | null}>} */
 async function encodeBody(body) {
   if (body === undefined || body === null) return {};
-  if (types.isAnyArrayBuffer(body)) return {bytes: Buffer.from(body)};
-  if (ArrayBuffer.isView(body)) return {bytes: Buffer.from(body.buffer, body.byteOffset, body.byteLength)};
-  if (['Blob', 'File', 'FormData', 'URLSearchParams'].includes(Object(body)[Symbol.toStringTag])) {
-    const encoded = new Response(/** @type {any} */ (body));
-    return {bytes: Buffer.from(await encoded.arrayBuffer()), type: encoded.headers.get('Content-Type')};
-  }
-  return {bytes: Buffer.from(toText(body, 'the body'))};
+  if (isStringOrBytes(body)) return {bytes: toBytes(body)};
+  const hasNoEncoding = Array.isArray(body) || String(body) === '[object Object]';
+  if (hasNoEncoding) throw wrongType('the body', 'a string, bytes or a form');
+  const encoded = new Response(/** @type {any} */ (body));
+  return {bytes: await encoded.bytes(), type: encoded.headers.get('Content-Type')};
 }
 
 /**
@@ -280,7 +258,7 @@ async function encodeBody(body) {
  */
 async function prepare({headers = {}, body, timeoutMs, signal}) {
   const {bytes, type} = await encodeBody(body);
-  const all = {...type && {'Content-Type': type}, ...toObject(headers, 'the headers')};
+  const all = {...type && {'Content-Type': type}, ...checkObject(headers, 'the headers')};
   for (const [name, value] of Object.entries(all)) {
     http.validateHeaderName(name);
     http.validateHeaderValue(name, value);
@@ -288,14 +266,14 @@ async function prepare({headers = {}, body, timeoutMs, signal}) {
   // Node.js omits the length in a GET or DELETE, whose body would then be read as the next request.
   const isChunked = Object.keys(all).some(name => name.toLowerCase() === 'transfer-encoding');
   if (bytes && !isChunked) Object.assign(all, {'Content-Length': String(bytes.length)});
-  timeoutMs = toNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS);
-  return {headers: all, body: bytes, timeoutMs, signal: toSignal(signal)};
+  timeoutMs = checkNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS);
+  return {headers: all, body: bytes, timeoutMs, signal: checkSignal(signal)};
 }
 
 /** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} name */
 function readPem(source, name) {
   if (!source) return undefined;
-  const text = types.isUint8Array(source) ? Buffer.from(source).toString() : toText(source, name);
+  const text = toBytes(source, name).toString();
   if (text.includes('-----BEGIN ')) return text;
   const contents = readFileSync(/** @type {string} */ (source), 'utf8');
   if (!contents.includes('-----BEGIN ')) throw new TypeError(`${name}: ${text} is not a PEM file`);
@@ -582,7 +560,8 @@ async function checkStatus(response) {
   if ([408, 429, 503].includes(status)) throw isFromRaftd ? new NotApplied(message) : new ProxyRefusal(message);
   if ([500, 502, 504].includes(status)) throw new UnknownOutcome(message);
   if (status >= 500 && !isFromRaftd) throw new UnknownOutcome(message);
-  throw new Rejected(message);
+  const cause = response.headers['raftd-cause'];
+  throw new Rejected(message, cause ? {cause} : {});
 }
 
 /** @param {unknown} error */
@@ -620,21 +599,20 @@ function encodeKey(key) {
 
 /** @param {Step} step */
 function lineOf(step) {
-  const {key, value, etag, ttl, ...others} = toObject(step, 'a step');
-  if (typeof (others.delete || false) !== 'boolean') throw wrongType('delete', 'true or false', others.delete);
+  const {key, value, etag, ttl, delete: deletes = false, ...others} = checkObject(step, 'a step');
   return JSON.stringify({
-    ...others,
-    delete: others.delete || undefined,
+    ...others, // the member rejects a misspelt name
+    delete: checkBoolean(deletes, 'delete') || undefined,
     key: encodeKey(key),
     value_base64: value === undefined ? undefined : toBytes(value).toString('base64'),
-    etag: etag === undefined ? undefined : toInteger(etag, 'etag'),
-    ttl: toTtl(ttl),
+    etag: etag === undefined ? undefined : checkInteger(etag, 'etag'),
+    ttl: ttl === undefined ? undefined : checkTtl(ttl),
   });
 }
 
 /** @param {Step[]} steps */
 function linesOf(steps) {
-  if (!Array.isArray(steps)) throw wrongType('the steps', 'an array', steps);
+  if (!Array.isArray(steps)) throw wrongType('the steps', 'an array');
   return steps.map(lineOf).join('\n');
 }
 
@@ -660,49 +638,32 @@ function valueOf(line) {
 /** @param {{key: string, etag: number}} line */
 const entryOf = line => new Entry(keyOf(line), valueOf(Object(line)), line.etag);
 
-/** @typedef {{text: string, etag: number, ttl?: number}} Counter */
-
-/** A call of Client.increment that waits for its number. */
-class Increment {
-  /** @param {number} by @param {number | undefined} ttl @param {number} deadline */
-  constructor(by, ttl, deadline) {
-    this.by = by;
-    this.ttl = ttl;
-    this.deadline = deadline;
-    /** @type {PromiseWithResolvers<number>} */
-    this.result = Promise.withResolvers();
-  }
-
-  /** @param {number | Error} result */
-  settle(result) {
-    if (typeof result === 'number') this.result.resolve(result);
-    else this.result.reject(result);
-  }
-
-  /**
-   * Returns whether the call can be retried after the error, and otherwise rejects it.
-   * @param {Error} error
-   */
-  survives(error) {
-    const isTemporary = error instanceof NotApplied && !(error instanceof Untrusted);
-    if (isTemporary && performance.now() < this.deadline) return true;
-    this.settle(error);
-    return false;
-  }
+/**
+ * Returns the error to report for an increment.
+ * @param {string} key @param {unknown} error
+ */
+function incrementError(key, error) {
+  if (!(error instanceof Rejected)) return error;
+  if (error.cause === 'not_a_number') return new RangeError(`${key} is not a 64-bit integer`);
+  if (error.cause === 'overflow') return new RangeError(`${key} would not fit in 64 bits`);
+  const needsUpgrade = error.cause === 'old_format' || /^400 .*unknown parameter "increment"/.test(error.message);
+  return needsUpgrade ? new Rejected(`${error.message}; upgrade all servers to 0.10.0 or later`) : error;
 }
 
-/**
- * Exponential back-off with jitter, in units of one attempt. It starts again after five conflicts,
- * because the client that has waited longest would otherwise have the fewest chances.
- * @param {number} conflicts @param {number} attemptMs
- */
-const conflictPauseMs = (conflicts, attemptMs) => Math.random() * Math.min(1000, attemptMs * 2 ** (1 + conflicts % 5));
+/** @param {string} key @param {string} body the response to an increment */
+function countOf(key, body) {
+  if (!/^-?\d+\n$/.test(body)) throw new UnknownOutcome(`the response to the increment of ${key} is not a number`);
+  const count = Number(body);
+  if (Number.isSafeInteger(count)) return count;
+  throw new RangeError(`the increment was applied, and ${key} is now ${body.trim()}, which is not a safe integer`);
+}
 
 /**
  * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file.
  * @typedef {object} ClientOptions
  * @property {number | undefined} [timeout] a call retries for this many seconds, but only if that is safe
- * @property {boolean | undefined} [retryProxyErrors] false: do not repeat a write after a proxy's own 408, 429 or 503
+ * @property {boolean | undefined} [retryProxyErrors] repeat a write after a proxy's own 408, 429 or 503,
+ *   although it may then be applied twice; an increment is never repeated
  * @property {string | Uint8Array | undefined} [ca] replaces the CAs that Node.js trusts
  * @property {string | Uint8Array | undefined} [cert] the client certificate
  * @property {string | Uint8Array | undefined} [key] its private key, unless `cert` contains it
@@ -720,12 +681,10 @@ export class Client {
   #slots = new Slots(MAX_CALLS);
   /** @type {Map<string, {error: unknown, time: number}>} the last one of each member */
   #failures = new Map();
-  /** @type {Map<string, Increment[]>} by key: the calls for the next swap */
-  #increments = new Map();
 
   /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
   constructor(members, token, options = {}) {
-    const {timeout = 30, retryProxyErrors = true, ...certificates} = toObject(options);
+    const {timeout = 30, retryProxyErrors = false, ...certificates} = checkObject(options);
     if (!Array.isArray(members) || members.length === 0 || !members.every(url => /^https?:\/\//i.test(url)))
       throw new TypeError('members must be an array of URLs such as https://alpha:4001');
     if (token && typeof token !== 'string') throw new TypeError('the token must be a string');
@@ -733,8 +692,8 @@ export class Client {
     this.members = members.map(url => new URL(url).origin);
     /** @type {Record<string, string>} */
     this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
-    this.timeout = toTimeout(timeout);
-    this.retryProxyErrors = Boolean(retryProxyErrors);
+    this.timeout = checkNumber(timeout, 'timeout');
+    this.retryProxyErrors = checkBoolean(retryProxyErrors, 'retryProxyErrors');
     this.#secureContext = secureContextOf(certificates);
   }
 
@@ -764,9 +723,9 @@ export class Client {
    * @param {string} prefix @param {{after?: string | undefined, limit?: number | undefined}} options
    */
   async list(prefix = '', options = {}) {
-    const {after, limit} = toObject(options);
-    const query = new URLSearchParams({prefix: toText(prefix, 'the prefix'), after: toText(after ?? '', 'after')});
-    if (limit !== undefined) query.set('limit', String(toInteger(limit, 'limit')));
+    const {after = '', limit} = checkObject(options);
+    const query = new URLSearchParams({prefix: checkString(prefix, 'the prefix'), after: checkString(after, 'after')});
+    if (limit !== undefined) query.set('limit', String(checkInteger(limit, 'limit')));
     return parseListing(await this.#retry('GET', `/db/?${query}`, LISTING)).map(entryOf);
   }
 
@@ -775,7 +734,7 @@ export class Client {
    * @param {string} key @param {string | Uint8Array} value @param {{etag?: number, ttl?: number}} options
    */
   async put(key, value, options = {}) {
-    return this.transaction([{...toObject(options), key, value: toBytes(value)}]);
+    return this.transaction([{...checkObject(options), key, value: toBytes(value)}]);
   }
 
   /**
@@ -783,8 +742,8 @@ export class Client {
    * @param {string} key @param {{etag?: number | undefined}} options
    */
   async delete(key, options = {}) {
-    const {etag} = toObject(options);
-    const headers = etag === undefined ? undefined : {'If-Match': `"${toInteger(etag, 'etag')}"`};
+    const {etag} = checkObject(options);
+    const headers = etag === undefined ? undefined : {'If-Match': `"${checkInteger(etag, 'etag')}"`};
     return (await this.#retry('DELETE', `/db/${encodeKey(key)}`, {headers})).status === 204;
   }
 
@@ -796,209 +755,58 @@ export class Client {
     return JSON.parse(bodyOf(await this.#retry('POST', '/txn', {body: linesOf(steps)}))).revision;
   }
 
-  // ---- counters ----
-
   /**
-   * Adds to a decimal counter exactly once, and returns its new value. A missing key is 0.
-   * A counter keeps its remaining TTL, rounded up to a second. If it has none, it gets `ttl`.
+   * Adds to a decimal counter, and returns its new value. A missing key is 0, and gets `ttl`.
+   * An existing key keeps its deadline. A result that is not a safe integer is stored, but reported
+   * as a RangeError.
    * @param {string} key @param {number} by @param {{ttl?: number}} options
    */
   async increment(key, by = 1, options = {}) {
-    encodeKey(key);
-    const amount = toInteger(typeof by === 'boolean' ? Number(by) : by, 'the increment', Number.MIN_SAFE_INTEGER);
-    const call = new Increment(amount, toTtl(toObject(options).ttl), this.#newDeadline());
-    const queue = this.#increments.get(key);
-    if (queue) queue.push(call);
-    else this.#serveIncrements(key, [call]);
-    return call.result.promise;
-  }
-
-  /**
-   * Combines the waiting calls in one swap at a time, so that they do not conflict with each other.
-   * @param {string} key @param {Increment[]} queue
-   */
-  async #serveIncrements(key, queue) {
-    this.#increments.set(key, queue);
-    /** @type {Increment[]} */
-    let batch = [];
-    let conflicts = 0;
-    while (batch.length + queue.length > 0) {
-      await nextIteration(); // the rest of a burst arrives
-      batch = batch.concat(queue.splice(0));
-      const start = performance.now();
-      try {
-        const results = await this.#addAll(key, batch);
-        batch.splice(0).forEach((call, i) => call.settle(results[i]));
-        conflicts = 0;
-      } catch (error) {
-        batch = batch.filter(call => call.survives(/** @type {Error} */ (error)));
-        if (batch.length > 0) await sleep(conflictPauseMs(conflicts++, performance.now() - start));
-      }
-    }
-    this.#increments.delete(key);
-  }
-
-  /**
-   * Makes one compare-and-swap, and returns the result of each call.
-   * @param {string} key @param {Increment[]} calls
-   */
-  async #addAll(key, calls) {
-    const [{deadline}] = calls, marker = `${key}.pending-${randomUUID()}`;
-    const counter = await this.#readCounter(key, deadline);
-    if (!/^\s*[-+]?\d+\s*$/.test(counter.text)) throw new RangeError(`${key} is not an integer`);
-    let sum = BigInt(counter.text), {ttl} = counter;
-    const results = calls.map(call => {
-      const next = sum + BigInt(call.by);
-      if (!Number.isSafeInteger(Number(next))) return new RangeError(`${key} would not fit in a number`);
-      sum = next;
-      ttl = ttl ?? call.ttl;
-      return Number(next);
-    });
-    if (results.every(result => result instanceof RangeError)) return results;
-    if (!await this.#swap({key, value: String(sum), etag: counter.etag, ttl}, marker))
-      throw new NotApplied(`other clients keep changing ${key}`);
-    // If this fails, the marker expires.
-    await this.#repeatTransaction([{key: marker, delete: true}]).catch(() => {});
-    return results;
-  }
-
-  /**
-   * Returns whose get and transaction a counter uses. A subclass may rename keys in those. But its
-   * get alone may be a cache or a parser, and its increment would already have renamed the key.
-   * @returns {Client}
-   */
-  #counterMethods() {
-    const own = Client.prototype;
-    return this.transaction !== own.transaction && this.increment === own.increment ? this : own;
-  }
-
-  /**
-   * An overriding transaction may edit the steps that it is given.
-   * @param {Step[]} steps
-   */
-  #counterTransaction(steps) {
-    return this.#counterMethods().transaction.call(this, steps.map(step => ({...step})));
-  }
-
-  /** @param {string} key @param {number} deadline @returns {Promise<Counter>} */
-  async #readCounter(key, deadline) {
-    const missing = {text: '0', etag: 0}, {get} = this.#counterMethods();
+    const {ttl} = checkObject(options);
+    let path = `/db/${encodeKey(key)}?increment=${checkInteger(by, 'the increment', Number.MIN_SAFE_INTEGER)}`;
+    if (ttl !== undefined) path += `&ttl=${checkTtl(ttl)}`;
     try {
-      if (get === Client.prototype.get) return await this.#listCounter(key, deadline) ?? missing;
+      return countOf(key, bodyOf(await this.#retryUnapplied('POST', path, {})));
     } catch (error) {
-      if (!isForbidden(error)) throw error; // the user's permission may be for this key only
-    }
-    const entry = await get.call(this, key);
-    return entry ? this.#addTtl(entry, deadline) : missing;
-  }
-
-  /**
-   * Unlike a plain read, a listing shows whether the key expires, which usually saves a request.
-   * @param {string} key @param {number} deadline @returns {Promise<Counter | null>}
-   */
-  async #listCounter(key, deadline) {
-    const [line] = parseListing(await this.#retry('GET', `/db/?prefix=${encodeKey(key)}&limit=1`, LISTING, {deadline}));
-    if (!line || keyOf(line) !== key) return null;
-    return line.ttl || line.lease_ttl ? this.#addTtl(entryOf(line), deadline) : entryOf(line);
-  }
-
-  /**
-   * With another ETag, the TTL is that of a later value, and the swap will fail, or a subclass has
-   * renamed the entry.
-   * @param {Entry} entry @param {number} deadline @returns {Promise<Counter>}
-   */
-  async #addTtl(entry, deadline) {
-    let got;
-    try {
-      if (entry.key) got = await this.#retry('GET', `/ttl/${encodeKey(entry.key)}`, {}, {deadline});
-    } catch (error) {
-      if (!isForbidden(error)) throw error;
-    }
-    if (!got || got.status === 404) return entry;
-    const {etag, left_ms: leftMs} = JSON.parse(bodyOf(got));
-    if (leftMs === null || etag !== entry.etag) return entry;
-    return {text: entry.text, etag, ttl: Math.max(1, Math.ceil(leftMs / 1000))};
-  }
-
-  /**
-   * Returns whether the conditional step was applied. The marker tells if a response is lost.
-   * @param {Step} step @param {string} marker
-   */
-  async #swap(step, marker) {
-    const steps = [step, {key: marker, value: '', etag: 0, ttl: MARKER_SECONDS}];
-    const expiry = performance.now() + 1000 * MARKER_SECONDS;
-    try {
-      await this.#counterTransaction(steps);
-      return true;
-    } catch (error) {
-      if (error instanceof Conflict) return false;
-      if (!(error instanceof UnknownOutcome)) throw error;
-      await backOff(error);
-    }
-    try {
-      // Once a repetition has a response, the first attempt can no longer be applied.
-      await this.#repeatTransaction(steps).catch(error => {
-        if (!(error instanceof Conflict)) throw error;
-      });
-      const isApplied = Boolean(await this.#counterMethods().get.call(this, marker));
-      if (performance.now() < expiry) return isApplied;
-    } catch (error) {
-      throw new UnknownOutcome(String(error));
-    }
-    throw new UnknownOutcome(`${marker} may have expired`);
-  }
-
-  /**
-   * Retries after an unknown outcome, too.
-   * @param {Step[]} steps
-   */
-  async #repeatTransaction(steps) {
-    const deadline = this.#newDeadline();
-    for (;;) {
-      try {
-        return await this.#counterTransaction(steps);
-      } catch (error) {
-        if (!(error instanceof UnknownOutcome) || performance.now() >= deadline) throw error;
-        await backOff(error);
-      }
+      throw incrementError(key, error);
     }
   }
 
   // ---- requests ----
 
-  #newDeadline() {
-    return performance.now() + 1000 * this.timeout;
-  }
-
-  /** @param {string} method @param {string} path @param {Options} options */
-  async #retry(method, path, options, {deadline = this.#newDeadline()} = {}) {
-    /** @type {Error[]} repeated attempts that may have been applied */
-    const doubts = [];
+  /**
+   * Like #retryUnapplied, but honours retryProxyErrors.
+   * @param {string} method @param {string} path @param {Options} options
+   */
+  async #retry(method, path, options) {
+    /** @type {Error | undefined} of the first attempt that may have been applied */
+    let doubt;
     try {
-      return await this.#attemptUntilAnswered(() => this.request(method, path, options), {deadline, doubts});
+      return await this.#retryUnapplied(method, path, options, error => {
+        if (!(error instanceof ProxyRefusal && this.retryProxyErrors)) throw error;
+        doubt ??= error;
+      });
     } catch (error) {
       // A conflict, too, may be due to such an attempt.
-      throw error instanceof UnknownOutcome ? error : doubts[0] ?? error;
+      throw error instanceof UnknownOutcome ? error : doubt ?? error;
     }
   }
 
   /**
-   * @param {() => ReturnType<Client['request']>} attempt
-   * @param {{deadline: number, doubts: Error[]}} rules
+   * Repeats a request that has changed nothing, until the client's timeout.
+   * @param {string} method @param {string} path @param {Options} options
+   * @param {(error: unknown) => void} onOtherError if it returns, the request is repeated too
    */
-  async #attemptUntilAnswered(attempt, {deadline, doubts}) {
-    const start = performance.now();
+  async #retryUnapplied(method, path, options, onOtherError = error => { throw error; }) {
+    const start = performance.now(), deadline = start + 1000 * this.timeout;
     for (;;) {
       await this.#awaitTurn(deadline);
       try {
-        const got = await attempt().finally(() => this.#slots.release());
+        const got = await this.request(method, path, options).finally(() => this.#slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
-        if (!(error instanceof NotApplied)) {
-          if (!(error instanceof ProxyRefusal && this.retryProxyErrors)) throw error;
-          doubts.push(error);
-        }
+        if (!(error instanceof NotApplied)) onOtherError(error);
         if (performance.now() >= deadline) throw error;
         this.#checkTrust(start);
         await backOff(error);
@@ -1091,11 +899,11 @@ export class Client {
    * @returns {Promise<{status: number, etag: string, body: string, bytes: Uint8Array}>}
    */
   async request(method, path, options = {}) {
-    if (typeof method !== 'string' || !/^[a-z]+$/i.test(method)) throw wrongType('the method', 'a word', method);
-    if (typeof path !== 'string') throw wrongType('the path', 'a string', path);
+    if (!/^[a-z]+$/i.test(checkString(method, 'the method'))) throw wrongType('the method', 'a word');
+    checkString(path, 'the path');
     const [member] = this.members, verb = method.toUpperCase();
     const closing = verb === 'GET' && /[?&](wait|watch)\b/.test(path) ? closingOf(this).signal : null;
-    const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(toObject(options));
+    const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(checkObject(options));
     const signal = closing ? anyOf(prepared.signal, closing) : prepared.signal;
     try {
       const got = await this.#open(member, verb, target, {...prepared, signal});
@@ -1125,8 +933,8 @@ export class Client {
    * @returns {AsyncGenerator<Update>}
    */
   async* #streamUpdates(prefix, since, signal) {
-    prefix = toText(prefix, 'the prefix');
-    if (since !== null) since = toInteger(since, 'since');
+    checkString(prefix, 'the prefix');
+    if (since !== null) checkInteger(since, 'since');
     for (;;) {
       const [member] = this.members;
       const path = `/db/?watch&prefix=${encodeURIComponent(prefix)}${since === null ? '' : `&since=${since}`}`;
@@ -1242,7 +1050,7 @@ class Claim {
     this.ttl = ttl;
     this.intervalMs = Math.min(ttl * 1000 / 6, MAX_TIMER_MS);
     this.owner = owner;
-    this.body = value ? Buffer.concat([value, Buffer.from(`\n${owner}`)]) : owner;
+    this.body = value?.length ? Buffer.concat([value, Buffer.from(`\n${owner}`)]) : owner;
     this.mayExist = false;
     this.etag = 0;
     this.heldUntil = 0;
@@ -1486,13 +1294,13 @@ class Waiter {
 export function withLock(client, key, ttl, work, options = {}) {
   const handle = new AbortController();
   async function run() {
-    const {timeout = Infinity, fair = false, value, signal} = toObject(options);
-    if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
-    if (typeof (fair || false) !== 'boolean') throw wrongType('fair', 'true or false', fair);
-    const bytes = value ? toBytes(value) : undefined;
-    const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID(), bytes);
-    const cancellation = anyOf(handle.signal, toSignal(signal), closingOf(client).signal);
-    const release = await new Waiter(lock, {timeout: toTimeout(timeout), fair, signal: cancellation}).hold();
+    const {timeout = Infinity, fair = false, value = '', signal} = checkObject(options);
+    if (typeof work !== 'function') throw wrongType('the work', 'a function');
+    checkBoolean(fair, 'fair');
+    const bytes = toBytes(value);
+    const lock = new Claim(client, key, checkNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID(), bytes);
+    const cancellation = anyOf(handle.signal, checkSignal(signal), closingOf(client).signal);
+    const release = await new Waiter(lock, {timeout: checkNumber(timeout, 'timeout'), fair, signal: cancellation}).hold();
     heldHere.add(lock);
     try {
       return await work({key, fence: lock.etag, held: () => lock.held()});

@@ -66,23 +66,36 @@ async function keys() {
   await assert.rejects(new raftd.Client([env.CLOSED], '', {timeout: 0}).put('js/never', '1'), raftd.NotApplied);
 }
 
-async function lost() {
-  assert.equal(await client.increment('js/lost-response', 5), 5);
-  assert.equal(await client.increment('js/overtaken'), 2);
-  await assert.rejects(client.put('js/put', '1'), raftd.UnknownOutcome);
+/** The proxy applies the first write of each key, and then fails. */
+async function reportsUnknownOutcomes(prefix, expected) {
+  await assert.rejects(client.put(`${prefix}/put`, '1'), expected);
+  await assert.rejects(client.put(`${prefix}/overtaken`, 'older'), expected);
+  assert.equal((await client.get(`${prefix}/overtaken`)).text, 'newer');
+  for (const retryProxyErrors of [false, true]) {
+    const key = `${prefix}/counter-${retryProxyErrors}`;
+    await assert.rejects(connect(MEMBERS, {retryProxyErrors}).increment(key, 5), expected);
+    assert.equal(await client.increment(key), 6);
+  }
 }
 
+const lost = () => reportsUnknownOutcomes('js/lost', raftd.UnknownOutcome);
+
 async function count() {
-  while (!existsSync('stop')) console.log(await client.increment('counter'));
+  while (!existsSync('stop')) {
+    try {
+      console.log(String(await client.increment('counter')));
+    } catch (error) {
+      assert(error instanceof raftd.UnknownOutcome, error);
+      console.log('unknown');
+    }
+  }
 }
 
 async function proxy503() {
-  assert.equal(await client.increment('js/503/counter', 1, {ttl: 900}), 1);
-  assert.equal(await client.increment('js/503/counter'), 2);
-  assert((await expiryOf('js/503/counter')).ttl);
-  assert.equal(await client.put('js/503/repeated', '1'), (await client.get('js/503/repeated')).etag);
-  await assert.rejects(client.put('js/503/conditional', '1', {etag: 0}), /UnknownOutcome.*503/);
-  await assert.rejects(connect(MEMBERS, {retryProxyErrors: false}).put('js/503/put', '1'), /UnknownOutcome.*503/);
+  await reportsUnknownOutcomes('js/503', /UnknownOutcome.*503/);
+  const repeating = connect(MEMBERS, {retryProxyErrors: true});
+  assert.equal(await repeating.put('js/503/repeated', '1'), (await client.get('js/503/repeated')).etag);
+  await assert.rejects(repeating.put('js/503/conditional', '1', {etag: 0}), /UnknownOutcome.*503/);
   assert(await fenceOf('js/503/lock', {timeout: 0}));
   assert(await fenceOf('js/503/lock-fair', {fair: true}));
   assert.deepEqual(await client.list('js/503/lock'), []);
@@ -181,29 +194,59 @@ async function connections() {
   assert.equal((await dropped.request('DELETE', '/')).status, 204);
 }
 
-async function burst() {
-  const calls = times(100, () => client.increment('js/burst', 2));
-  await assert.rejects(client.increment('js/burst', Number.MAX_SAFE_INTEGER), RangeError);
-  assert.deepEqual(sorted(await Promise.all(calls)), times(100, i => 2 * i + 2));
-  assert(sent.length <= 30, `${sent.length} requests`);
-  assert.equal((await client.get('js/burst')).text, '200');
+async function countsConcurrently() {
+  const length = Number(env.INCREMENTS ?? 1000);
+  const numbers = await Promise.all(times(length, () => client.increment('js/burst', 2)));
+  assert.deepEqual(sorted(numbers), times(length, i => 2 * i + 2));
+  assert(countConnections() <= 200, `${countConnections()} connections`);
+  assert.equal(await client.increment('js/burst', -2 * length - 1), -1);
+}
 
-  await client.put('js/burst', 'no number');
-  await Promise.all(times(10, () => assert.rejects(client.increment('js/burst'), RangeError)));
+async function refusesIncrements() {
+  for (const value of ['no number', String(2n ** 63n - 1n)]) {
+    await client.put('js/refused', value);
+    await assert.rejects(client.increment('js/refused'), RangeError);
+    assert.equal((await client.get('js/refused')).text, value);
+  }
+  for (const sign of [1, -1]) {
+    const key = `js/unsafe${sign}`, limit = sign * Number.MAX_SAFE_INTEGER, beyond = BigInt(sign) * (2n ** 53n + 1n);
+    assert.equal(await client.increment(key, limit), limit);
+    await assert.rejects(client.increment(key, 2 * sign), new RegExp(`^RangeError.* was applied.* ${beyond},`));
+  }
+}
+
+/** The mock responds as a member of release 0.9.0, one in a mixed cluster, and another program. */
+async function namesOldServers() {
+  for (const [status, headers, body, expected] of [
+    [400, {}, 'raftd: unknown parameter "increment": this request takes ttl\n', /^Rejected.*upgrade all servers/],
+    [409, {'Raftd-Cause': 'old_format'}, '', /^Rejected.*upgrade all servers/],
+    [200, {}, '', raftd.UnknownOutcome],
+  ]) {
+    const url = await serve((request, response) => response.writeHead(status, headers).end(body));
+    await assert.rejects(connect([url]).increment('key'), expected);
+  }
+}
+
+async function counters() {
+  await countsConcurrently();
+  await refusesIncrements();
+  await namesOldServers();
 }
 
 async function counterTtl() {
-  await client.put('js/ttl-neighbour', '7', {ttl: 900});
-  assert.equal(await client.increment('js/ttl'), 1);
-  assert.equal((await expiryOf('js/ttl')).ttl, null);
-  assert.equal(await client.increment('js/ttl', 1, {ttl: 900}), 2);
-  assert.equal((await expiryOf('js/ttl')).ttl, 900);
-  await waitUntil(async () => (await expiryOf('js/ttl')).left_ms < 898900);
+  assert.equal(await client.increment('js/permanent'), 1);
+  assert.equal(await client.increment('js/permanent', 1, {ttl: 900}), 2);
+  assert.equal((await expiryOf('js/permanent')).ttl, null);
+
+  assert.equal(await client.increment('js/ttl', 1, {ttl: 900}), 1);
   for (const options of [{}, {ttl: 5000}]) {
     await client.increment('js/ttl', 1, options);
-    const {ttl} = await expiryOf('js/ttl');
-    assert(ttl > 500 && ttl < 900, `a TTL of ${ttl}`);
+    const leftMs = (await expiryOf('js/ttl')).left_ms;
+    assert(leftMs > 500000 && leftMs <= 900000, `${leftMs} ms are left`);
   }
+
+  await client.increment('js/busy', 1, {ttl: 1});
+  await waitUntil(async () => await client.increment('js/busy', 1, {ttl: 1}) === 1); // it expires while it changes
 }
 
 async function types() {
@@ -217,25 +260,21 @@ async function types() {
     () => client.increment('k', 0.5), () => client.increment('k', {ttl: 1}), () => client.increment('k', 1, {ttl: 0}),
     () => raftd.withLock(client, 'k', 30), () => fenceOf('k', 5), () => fenceOf('k', {timeout: 'soon'}),
     () => fenceOf('k', {value: 7}), () => fenceOf('k', {signal: 'stop'}), () => client.watchHolder('').next(),
+    ...[new ArrayBuffer(1), [97], new Date(0)].map(value => () => client.put('k', value)),
+    ...[null, false, {ttl: null}, {ttl: NaN}, {ttl: '60'}, {etag: '1'}].map(bad => () => client.put('k', '', bad)),
+    ...['1', 1n, true, 2 ** 53].map(by => () => client.increment('k', by)),
+    () => client.list(1), () => fenceOf('k', {fair: 1}), async () => connect(MEMBERS, {timeout: NaN}),
+    async () => connect(MEMBERS, {retryProxyErrors: 'false'}),
     async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
     async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
   ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));
   assert.equal(sent.length, 0);
 
   const {buffer} = new TextEncoder().encode('ab');
-  for (const value of [buffer, [97, 98]]) {
-    const etag = await client.put('js/types', value, {ttl: null});
-    assert.equal((await client.get('js/types')).text, 'ab');
-    assert(await client.delete('js/types', {etag: String(etag)}));
-  }
   for (const body of ['é', 42, null, buffer, new DataView(buffer, 1), new Blob(['ab']), new URLSearchParams('a=b')]) {
     await client.request('PUT', '/db/js/types', {body});
     assert.equal((await client.get('js/types')).text, await new Response(body).text());
   }
-  assert(await client.put('js/types', '', false));
-  assert.equal((await client.list('js/types', {after: null})).length, 1);
-  await client.put('js/types', new Date(0));
-  assert.equal((await client.get('js/types')).text, String(new Date(0)));
   await client.request('PUT', '/db/js/types', {headers: {'Transfer-Encoding': 'chunked'}, body: 'ab'});
   assert.equal((await client.get('js/types')).text, 'ab');
 }
@@ -292,69 +331,6 @@ async function idle() {
     assert.equal(sent[0].line, 'GET /livez');
     return countConnections() === 1;
   });
-}
-
-/** What programs for release 0.7.0 rely on. */
-async function oldArguments() {
-  for (const nothing of [null, false, 0, '', NaN]) {
-    assert(await connect(MEMBERS, {timeout: nothing}).put('js/arguments', '1', nothing));
-    assert.equal((await client.list('js/arguments', nothing)).length, 1);
-    assert(await client.delete('js/arguments', nothing));
-    assert(await fenceOf('js/arguments', nothing));
-    assert(await fenceOf('js/arguments', {timeout: nothing, fair: nothing, value: nothing, signal: nothing}));
-  }
-  assert.equal(connect(MEMBERS, {timeout: NaN}).timeout, Infinity);
-  await client.put('js/arguments', '1', {ttl: NaN});
-  assert.equal((await expiryOf('js/arguments')).ttl, null);
-
-  let losesResponse = true;
-  class Tenant extends raftd.Client {
-    get(key) {
-      return super.get(`js/tenant/${key}`);
-    }
-
-    async transaction(steps) {
-      for (const step of steps) step.key = `js/tenant/${step.key}`;
-      const revision = await super.transaction(steps);
-      if (!losesResponse) return revision;
-      losesResponse = false;
-      throw new raftd.UnknownOutcome('injected');
-    }
-  }
-  const tenant = new Tenant(MEMBERS, env.API_TOKEN, {ca: env.CA, timeout: 300});
-  assert.deepEqual([await tenant.increment('js-n', 1, {ttl: 900}), await tenant.increment('js-n')], [1, 2]);
-  assert.deepEqual((await client.list('js/tenant/')).map(({key, text}) => [key, text]), [['js/tenant/js-n', '2']]);
-  assert((await expiryOf('js/tenant/js-n')).ttl);
-  assert.deepEqual(await client.list('js-n'), []);
-
-  class Wrapper extends raftd.Client {
-    get(key) {
-      return super.get(`js/wrapper/${key}`);
-    }
-
-    increment(key) {
-      return super.increment(`js/wrapper/${key}`);
-    }
-  }
-  const wrapper = new Wrapper(MEMBERS, env.API_TOKEN, {ca: env.CA});
-  assert.deepEqual([await wrapper.increment('n'), await wrapper.increment('n')], [1, 2]);
-  assert.equal((await wrapper.get('n')).text, '2');
-
-  class RenamesAll extends Tenant {
-    increment(key) {
-      return super.increment(`js/all/${key}`);
-    }
-  }
-  assert.equal(await new RenamesAll(MEMBERS, env.API_TOKEN, {ca: env.CA}).increment('n'), 1);
-  assert.equal((await client.get('js/all/n')).text, '1');
-
-  class Parsing extends raftd.Client {
-    async get(key) {
-      return JSON.parse((await super.get(key)).text);
-    }
-  }
-  const parsing = new Parsing(MEMBERS, env.API_TOKEN, {ca: env.CA});
-  assert.deepEqual([await parsing.increment('js/parsed'), await parsing.increment('js/parsed')], [1, 2]);
 }
 
 const ENDED = {value: undefined, done: true}, CANCEL = {cancel: true};
@@ -524,7 +500,7 @@ async function survivesRefusals() {
   for (const fence of [undefined, 3, 4]) assert.equal((await holders.next()).value?.fence, fence);
   await holders.return();
 
-  responses.push([412], [200, 'other', 5], [503], [507], [507], [200, ''], [507]);
+  responses.push([412], [200, 'other', 5], [503], [507], [507], [507]);
   for (const call of [() => fenceOf('k', {}, mocked), () => mocked.put('k', ''), () => mocked.increment('k')])
     await assert.rejects(call, /^Rejected: 507/);
   assert.deepEqual(responses, []);
@@ -605,8 +581,8 @@ async function own() {
 }
 
 const scenarios = {
-  keys, lost, count, shared, fair, connections, burst, types, tls, idle, cancel, election, own, exits, closes,
-  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, arguments: oldArguments,
+  keys, lost, count, shared, fair, connections, counters, types, tls, idle, cancel, election, own, exits, closes,
+  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl,
   begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits,
 };
 process.exitCode = 1; // Node.js also exits if a promise can never settle
