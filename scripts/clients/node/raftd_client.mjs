@@ -1,22 +1,22 @@
 // A client for raftd, for Node.js 26 or later. See raftd-recipes(7).
 // It does not use fetch, which cannot tell whether a failed request was sent.
 import {Buffer} from 'node:buffer';
-import {randomBytes, randomUUID} from 'node:crypto';
+import {createPrivateKey, randomBytes, randomUUID, X509Certificate} from 'node:crypto';
 import dns from 'node:dns';
 import {addAbortListener} from 'node:events';
-import {readFileSync} from 'node:fs';
+import {readFileSync, statSync} from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import {isIP} from 'node:net';
+import {resolve as resolvePath} from 'node:path';
 import {buffer as readAll} from 'node:stream/consumers';
 import {setImmediate as nextIteration, setTimeout as delay} from 'node:timers/promises';
 import {createSecureContext} from 'node:tls';
 import {urlToHttpOptions} from 'node:url';
-import {promisify, types} from 'node:util';
+import {isDeepStrictEqual, promisify, types} from 'node:util';
 
 /** @import {LookupAddress} from 'node:dns' */
 /** @import {LookupFunction, Socket} from 'node:net' */
-/** @import {SecureContext} from 'node:tls' */
 
 const CONNECT_MS = 3000;
 const REQUEST_MS = 9000; // a member responds within 5 seconds, or 7 if it forwards the request
@@ -29,6 +29,8 @@ const MAX_HANDSHAKES = 32; // at once to one address; a burst of them would time
 const SLOW_LOOKUP_MS = 100; // after this time, the previous addresses of a host are used
 const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire anyway
 const CLEAN_UP_PAUSE_MS = 200; // before such a request is repeated on a member that has refused it
+const TOKEN_WAIT_MS = 10000; // for a token file that is being replaced
+const TOKEN_POLL_MS = 100;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 const MAX_TTL_SECONDS = 9e9;
 
@@ -233,6 +235,13 @@ function checkSignal(signal) {
   return signal;
 }
 
+/** @param {string} member */
+function originOf(member) {
+  const origin = URL.parse(member)?.origin ?? '';
+  if (!/^https?:/.test(origin)) throw wrongType('a member', 'a URL such as https://alpha:4001');
+  return origin;
+}
+
 /** @param {unknown} value @returns {value is string | Uint8Array} */
 const isStringOrBytes = value => typeof value === 'string' || types.isUint8Array(value);
 
@@ -270,22 +279,96 @@ async function prepare({headers = {}, body, timeoutMs, signal}) {
   return {headers: all, body: bytes, timeoutMs, signal: checkSignal(signal)};
 }
 
-/** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} name */
-function readPem(source, name) {
-  if (!source) return undefined;
-  const text = toBytes(source, name).toString();
-  if (text.includes('-----BEGIN ')) return text;
-  const contents = readFileSync(/** @type {string} */ (source), 'utf8');
-  if (!contents.includes('-----BEGIN ')) throw new TypeError(`${name}: ${text} is not a PEM file`);
-  return contents;
+// ---- credentials ----
+
+/**
+ * Returns a function that returns the file's current contents. A pipe is read only once.
+ * Errors omit the path, because it may be a secret that was passed by mistake.
+ * @param {string} path @param {string} option
+ */
+function fileReader(path, option) {
+  const absolute = resolvePath(path); // the program may change its directory
+  /** @type {Buffer | undefined} */
+  let piped;
+  return () => {
+    try {
+      if (statSync(absolute).isFile()) return readFileSync(absolute);
+      return piped ??= readFileSync(absolute);
+    } catch (error) {
+      const {code} = Object(error);
+      throw Object.assign(new Error(`cannot read the file of the option ${option}: ${code}`), {code});
+    }
+  };
 }
 
-/** @param {ClientOptions} options */
-function secureContextOf({ca, cert, key}) {
-  if (key && !cert) throw new TypeError('the option key needs the option cert');
-  const pem = {ca: readPem(ca, 'ca'), cert: readPem(cert, 'cert'), key: readPem(key || cert, 'key')};
-  if (cert && !pem.key?.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
-  return ca || cert ? createSecureContext(pem) : undefined;
+/**
+ * Returns the first word of UTF-8, or of UTF-16 with a byte-order mark.
+ * @param {Buffer} bytes
+ */
+function parseToken(bytes) {
+  const encoding = {fffe: 'utf-16le', feff: 'utf-16be'}[bytes.toString('hex', 0, 2)] ?? 'utf-8';
+  const [word] = new TextDecoder(encoding).decode(bytes).trim().split(/\s/, 1);
+  if (!/^[0-9a-f]{64}$/i.test(word)) throw wrongType('the first word in tokenFile', 'a token of 64 hexadecimal digits');
+  return word;
+}
+
+/**
+ * OpenSSL would silently ignore the incomplete end of a file that is being written.
+ * @param {Buffer} bytes @param {string} option
+ */
+function checkPem(bytes, option) {
+  const text = bytes.toString(), parts = text.split(/-----END [^-]+-----/), tail = parts.pop() ?? '';
+  if (parts.length === 0 || /^-/m.test(tail)) throw wrongType(option, 'a complete PEM file');
+  return text;
+}
+
+/** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} option */
+function pemReader(source, option) {
+  if (!source) return () => undefined;
+  const bytes = toBytes(source, option);
+  const read = bytes.includes('-----BEGIN ') ? () => bytes : fileReader(bytes.toString(), option);
+  return () => checkPem(read(), option);
+}
+
+/** @param {{ca?: string, cert?: string, key?: string}} pem */
+function secureContextOf({ca, cert, key = cert}) {
+  if (!key) return createSecureContext({ca});
+  if (!cert) throw new TypeError('the option key needs the option cert');
+  if (!key.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
+  // OpenSSL compares the two only if they use the same algorithm.
+  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) throw wrongType('key', 'the key of cert');
+  return createSecureContext({ca, cert, key});
+}
+
+/** The options ca, cert and key of a client. */
+class Certificates {
+  #read;
+  #pem;
+  #context;
+  #lastWarning = '';
+
+  /** @param {ClientOptions} options */
+  constructor({ca, cert, key}) {
+    const readCa = pemReader(ca, 'ca'), readCert = pemReader(cert, 'cert'), readKey = pemReader(key, 'key');
+    this.#read = () => ({ca: readCa(), cert: readCert(), key: readKey()});
+    this.#pem = this.#read();
+    this.#context = secureContextOf(this.#pem);
+  }
+
+  /** Rereads the files. While they are unusable, as during a renewal, the last context remains. */
+  currentContext() {
+    try {
+      const pem = this.#read();
+      if (!isDeepStrictEqual(pem, this.#pem)) this.#context = secureContextOf(pem);
+      this.#pem = pem;
+      this.#lastWarning = '';
+    } catch (error) {
+      const warning = `raftd: ${Object(error).message}; keeping the previous certificates`;
+      if (warning !== this.#lastWarning) console.warn(warning);
+      this.#lastWarning = warning;
+    }
+    return this.#context;
+  }
 }
 
 // ---- connections ----
@@ -400,15 +483,19 @@ function onSilence(socket, ms, action) {
 
 /** The connections to one address. Idle ones do not keep the program alive. */
 class Pool {
-  /** @param {string} origin @param {SecureContext | undefined} secureContext */
-  constructor(origin, secureContext) {
+  /** @param {string} origin @param {Certificates} certificates */
+  constructor(origin, certificates) {
     const {protocol, hostname, port} = urlToHttpOptions(new URL(origin));
     this.transport = protocol === 'https:' ? https : http;
     this.address = {hostname, port};
     this.agent = new this.transport.Agent({
       keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS, scheduling: 'lifo',
-      lookup, autoSelectFamily: true, secureContext, maxCachedSessions: 0,
+      lookup, autoSelectFamily: true, maxCachedSessions: 0,
     });
+    if (this.agent instanceof https.Agent) {
+      const connect = this.agent.createConnection.bind(this.agent);
+      this.agent.createConnection = options => connect({...options, secureContext: certificates.currentContext()});
+    }
     /** @type {WeakMap<Socket, number>} */
     this.idleSince = new WeakMap();
     this.agent.on('free', socket => this.idleSince.set(socket, performance.now()));
@@ -564,8 +651,8 @@ async function checkStatus(response) {
   throw new Rejected(message, cause ? {cause} : {});
 }
 
-/** @param {unknown} error */
-const isForbidden = error => error instanceof Rejected && error.message.startsWith('403');
+/** @param {number} status @param {unknown} error */
+const isRejectedWith = (status, error) => error instanceof Rejected && error.message.startsWith(String(status));
 
 // ---- encoding ----
 
@@ -659,11 +746,13 @@ function countOf(key, body) {
 }
 
 /**
- * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file.
+ * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file. Files are reread for
+ * each new connection.
  * @typedef {object} ClientOptions
  * @property {number | undefined} [timeout] a call retries for this many seconds, but only if that is safe
  * @property {boolean | undefined} [retryProxyErrors] repeat a write after a proxy's own 408, 429 or 503,
  *   although it may then be applied twice; an increment is never repeated
+ * @property {string | undefined} [tokenFile] a file that begins with the token; it is reread after a 401
  * @property {string | Uint8Array | undefined} [ca] replaces the CAs that Node.js trusts
  * @property {string | Uint8Array | undefined} [cert] the client certificate
  * @property {string | Uint8Array | undefined} [key] its private key, unless `cert` contains it
@@ -675,7 +764,10 @@ export class Client {
   #leader = '';
   /** A leader for which the followers must forward. */
   #unreachable = '';
-  #secureContext;
+  #certificates;
+  #readTokenFile;
+  /** @type {Record<string, string>} */
+  #headers = {};
   /** @type {Map<string, Pool>} by origin */
   #pools = new Map();
   #slots = new Slots(MAX_CALLS);
@@ -684,17 +776,33 @@ export class Client {
 
   /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
   constructor(members, token, options = {}) {
-    const {timeout = 30, retryProxyErrors = false, ...certificates} = checkObject(options);
-    if (!Array.isArray(members) || members.length === 0 || !members.every(url => /^https?:\/\//i.test(url)))
-      throw new TypeError('members must be an array of URLs such as https://alpha:4001');
-    if (token && typeof token !== 'string') throw new TypeError('the token must be a string');
-    if (token) http.validateHeaderValue('Authorization', token.trim());
-    this.members = members.map(url => new URL(url).origin);
-    /** @type {Record<string, string>} */
-    this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
+    const {timeout = 30, retryProxyErrors = false, tokenFile} = checkObject(options);
+    if (!Array.isArray(members) || members.length === 0) throw wrongType('the members', 'an array of URLs');
+    if (token && tokenFile) throw new TypeError('pass either a token or the option tokenFile');
+    this.members = members.map(originOf);
     this.timeout = checkNumber(timeout, 'timeout');
     this.retryProxyErrors = checkBoolean(retryProxyErrors, 'retryProxyErrors');
-    this.#secureContext = secureContextOf(certificates);
+    this.#certificates = new Certificates(options);
+    if (tokenFile) {
+      this.#readTokenFile = fileReader(checkString(tokenFile, 'tokenFile'), 'tokenFile');
+      token = parseToken(this.#readTokenFile());
+    }
+    if (token) this.#useToken(checkString(token, 'the token').trim());
+  }
+
+  /** Sent with each request. As an accessor, it does not show the token when the client is printed. */
+  get headers() {
+    return this.#headers;
+  }
+
+  set headers(headers) {
+    this.#headers = headers;
+  }
+
+  /** @param {string} token */
+  #useToken(token) {
+    http.validateHeaderValue('Authorization', token);
+    this.headers.Authorization = `Bearer ${token}`;
   }
 
   /**
@@ -849,11 +957,45 @@ export class Client {
 
   /** @param {string} origin */
   #poolOf(origin) {
-    return this.#pools.getOrInsertComputed(origin, () => new Pool(origin, this.#secureContext));
+    return this.#pools.getOrInsertComputed(origin, () => new Pool(origin, this.#certificates));
+  }
+
+  /**
+   * Waits for a token file that is being replaced.
+   * @param {() => Buffer} read @param {AbortSignal | undefined} signal
+   */
+  async #reloadToken(read, signal) {
+    const deadline = performance.now() + Math.min(TOKEN_WAIT_MS, 1000 * this.timeout);
+    for (;;) {
+      try {
+        return this.#useToken(parseToken(read()));
+      } catch (error) {
+        if (performance.now() >= deadline) throw new Rejected(`401 the token was rejected; ${Object(error).message}`);
+      }
+      await sleep(TOKEN_POLL_MS, signal);
+      throwIfCancelled(signal);
+    }
+  }
+
+  /**
+   * Repeats the request if its token is rejected and the token file has another one.
+   * @param {string} member @param {string} method @param {string} path @param {Options} options
+   */
+  async #open(member, method, path, options) {
+    for (;;) {
+      const sent = this.headers.Authorization;
+      try {
+        return await this.#followRedirects(member, method, path, options);
+      } catch (error) {
+        if (!this.#readTokenFile || !isRejectedWith(401, error)) throw error;
+        await this.#reloadToken(this.#readTokenFile, options.signal);
+        if (this.headers.Authorization === sent) throw error;
+      }
+    }
   }
 
   /** @param {string} member @param {string} method @param {string} path @param {Options} options */
-  async #open(member, method, path, options) {
+  async #followRedirects(member, method, path, options) {
     const headers = {...this.headers, ...options.headers};
     let origin = method === 'GET' ? member : this.#leader || member;
     for (let i = 0; i < 5; i++) {
@@ -1229,7 +1371,7 @@ class Waiter {
         .filter(({key}) => /^[0-9a-f]{16}$/.test(key.slice(this.prefix.length)))
         .sort((a, b) => a.etag - b.etag);
     } catch (error) {
-      if (!isForbidden(error)) throw error;
+      if (!isRejectedWith(403, error)) throw error;
       throw new Rejected(`403: a fair lock needs the permission write:${this.lock.key}`);
     }
   }

@@ -2,21 +2,23 @@
 // @ts-nocheck
 import assert from 'node:assert/strict';
 import {Buffer} from 'node:buffer';
-import {spawn} from 'node:child_process';
+import {execFileSync, spawn} from 'node:child_process';
+import {generateKeyPairSync} from 'node:crypto';
 import {channel} from 'node:diagnostics_channel';
 import dns from 'node:dns';
 import {getEventListeners, once} from 'node:events';
-import {existsSync, readFileSync} from 'node:fs';
+import {copyFileSync, existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import * as net from 'node:net';
 import process, {argv, env, execPath} from 'node:process';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {inspect} from 'node:util';
 import {setFlagsFromString} from 'node:v8';
 import {runInNewContext} from 'node:vm';
 import * as raftd from './raftd_client.mjs';
 
-const MEMBERS = env.MEMBERS.split(' ');
+const MEMBERS = env.MEMBERS.split(' '), DIRECTORY = process.cwd();
 const connect = (members, options) => new raftd.Client(members, env.API_TOKEN, {ca: env.CA, timeout: 300, ...options});
 const client = connect(MEMBERS);
 
@@ -290,6 +292,103 @@ async function tls() {
 
   const pem = readFileSync(env.OTHER_CERT), untrusted = await serve(assert.fail, {cert: pem, key: pem});
   assert.equal((await connect([untrusted, ...MEMBERS]).get('js/tls')).text, '1');
+}
+
+/** The reader's certificate may not write, so a put shows which certificate is in use. */
+async function reloadsCertificates() {
+  const files = {ca: 'mjs-ca.pem', cert: 'mjs-cert.pem', key: 'mjs-key.pem'}, warnings = [];
+  console.warn = text => warnings.push(text);
+  copyFileSync(env.OTHER_CA, files.ca);
+  for (const file of [files.cert, files.key]) copyFileSync(env.READER_CERT, file);
+  const renewed = new raftd.Client(MEMBERS, undefined, {...files, timeout: 300});
+  function put() {
+    renewed.close();
+    return renewed.put('js/renewed', '1');
+  }
+  await assert.rejects(put, raftd.Untrusted);
+  copyFileSync(env.CA, files.ca);
+  await assert.rejects(put, /^Rejected: 403/);
+  copyFileSync(env.CERT, files.cert);
+  await assert.rejects(put, /^Rejected: 403/); // the key is still the old one
+  copyFileSync(env.CERT, files.key);
+  assert(await put());
+
+  const ca = readFileSync(env.CA, 'utf8'), otherCa = readFileSync(env.OTHER_CA, 'utf8');
+  const otherKind = generateKeyPairSync('ed448').privateKey.export({type: 'pkcs8', format: 'pem'});
+  for (const [file, contents] of [[files.ca, ''], [files.ca, ca.slice(0, -100)], [files.ca, otherCa + ca.slice(0, -100)],
+    [files.ca, null], [files.cert, ''], [files.key, null], [files.key, otherKind]]) {
+    const complete = readFileSync(file);
+    warnings.length = 0;
+    if (contents === null) rmSync(file);
+    else writeFileSync(file, contents);
+    assert(await put() && await put());
+    assert.equal(warnings.filter(text => text.includes('previous certificates')).length, 1);
+    writeFileSync(file, complete);
+    assert(await put());
+  }
+
+  process.chdir('/');
+  copyFileSync(`${DIRECTORY}/${env.OTHER_CA}`, `${DIRECTORY}/${files.ca}`);
+  await assert.rejects(put, raftd.Untrusted);
+  process.chdir(DIRECTORY);
+}
+
+const withTokenFile = (tokenFile, options) =>
+  new raftd.Client(MEMBERS, undefined, {ca: env.CA, timeout: 300, tokenFile, ...options});
+
+async function reloadsToken() {
+  const file = 'mjs-token', wrong = '0'.repeat(64), utf16 = Buffer.from(`\ufeff${env.API_TOKEN}\r\n`, 'utf16le');
+  function withWrongToken(options) {
+    writeFileSync(file, wrong);
+    return withTokenFile(file, options);
+  }
+  await assert.rejects(withWrongToken().get('js/token'), /^Rejected: 401/);
+  for (const [contents, call] of [
+    [env.API_TOKEN, by => Promise.all(times(5, () => by.put('js/token', '1')))],
+    [`\ufeff ${env.API_TOKEN} a comment\n`, by => fenceOf('js/token-lock', {}, by)],
+    [utf16, by => by.watch('js/token').next().finally(() => by.close(CANCEL))],
+    [Buffer.from(utf16).swap16(), by => by.request('GET', '/db/js/token')],
+  ]) {
+    const rotated = withWrongToken();
+    writeFileSync(file, contents);
+    assert(await call(rotated));
+  }
+
+  const patient = withWrongToken(), impatient = withWrongToken({timeout: 0});
+  writeFileSync(file, env.API_TOKEN.slice(0, 32));
+  const [waiting] = await started(/^GET .*token/, () => patient.get('js/token'));
+  await assert.rejects(impatient.get('js/token'), /^Rejected: 401.*tokenFile/);
+  writeFileSync(file, env.API_TOKEN);
+  assert(await waiting);
+
+  execFileSync('mkfifo', ['mjs-pipe']);
+  spawn('sh', ['-c', `echo ${wrong} >mjs-pipe`]);
+  await assert.rejects(withTokenFile('mjs-pipe').get('js/token'), /^Rejected: 401/); // a second read would block
+}
+
+async function printsNoSecret() {
+  const token = env.API_TOKEN, pem = readFileSync(env.CERT, 'utf8'), keyLine = pem.match(/PRIVATE KEY-----\n(.*)/)[1];
+  writeFileSync('mjs-secret', token);
+  writeFileSync('mjs-no-token', `${token}0`);
+  const printed = [connect(MEMBERS, {cert: pem}), withTokenFile('mjs-secret')];
+  for (const each of printed) await each.get('js/secret');
+  for (const call of [
+    () => withTokenFile(token), () => withTokenFile('mjs-no-token'), () => connect(MEMBERS, {tokenFile: 'mjs-secret'}),
+    () => connect(MEMBERS, {cert: env.CERT, key: keyLine}), () => connect(MEMBERS, {cert: [keyLine]}),
+    () => new raftd.Client(MEMBERS, undefined, token), () => new raftd.Client(MEMBERS, `${token}\0`),
+    () => connect([`https://user:${token}@`]), () => connect([env.CLOSED], {timeout: 0}).put('js/secret', '1'),
+  ]) printed.push(await Promise.try(call).then(() => assert.fail(String(call)), error => error));
+  for (const each of printed) {
+    const text = inspect(each, {depth: null, showHidden: true}) + JSON.stringify(each);
+    assert(!text.includes(token.slice(0, 32)) && !text.includes(keyLine.slice(0, 40)), text);
+  }
+  assert.equal(client.headers.Authorization, `Bearer ${token}`);
+}
+
+async function credentials() {
+  await reloadsToken();
+  await printsNoSecret();
+  await reloadsCertificates();
 }
 
 /** A connection that has died while it was idle does not make the outcome of a write unknown. */
@@ -582,7 +681,7 @@ async function own() {
 
 const scenarios = {
   keys, lost, count, shared, fair, connections, counters, types, tls, idle, cancel, election, own, exits, closes,
-  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl,
+  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, credentials,
   begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits,
 };
 process.exitCode = 1; // Node.js also exits if a promise can never settle
