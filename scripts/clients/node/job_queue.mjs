@@ -8,7 +8,7 @@ import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {argv, env} from 'node:process';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {Client, Conflict, LockTimeout, Unavailable, withLock} from './raftd_client.mjs';
+import {Client, Conflict, LockLost, LockTimeout, Unavailable, withLock} from './raftd_client.mjs';
 
 const CLAIM_SECONDS = Number(env.CLAIM_SECONDS ?? 30); // how long a dead worker delays its job
 const RESULT_SECONDS = 86400;
@@ -65,7 +65,7 @@ async function work(command) {
     for (const job of jobs) {
       await tryJob(job, command).catch(error => {
         // The next listing shows whether the job remains.
-        if (![LockTimeout, Conflict, Unavailable].some(kind => error instanceof kind)) throw error;
+        if (![LockTimeout, LockLost, Conflict, Unavailable].some(kind => error instanceof kind)) throw error;
       });
     }
     await sleep(500);

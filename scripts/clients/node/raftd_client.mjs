@@ -48,6 +48,8 @@ export class Conflict extends Error {}
 export class LockTimeout extends Error {}
 /** No member has answered, so the lock may be free. */
 export class LockUnavailable extends LockTimeout {}
+/** The lock was lost before the work had ended, so another holder may have run at the same time. */
+export class LockLost extends Error {}
 /** One side of a TLS connection does not accept the certificate of the other. */
 export class Untrusted extends NotApplied {}
 /** A waiting call was ended by its handle, by Client.close({cancel: true}), or by a signal. */
@@ -64,7 +66,7 @@ class AbortError extends Cancelled {
 class Unreachable extends NotApplied {}
 /** A 408, 429 or 503 that does not come from raftd. */
 class ProxyRefusal extends UnknownOutcome {}
-for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout, Cancelled, AbortError])
+for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout, LockLost, Cancelled, AbortError])
   Kind.prototype.name = Kind.name;
 
 export class Entry {
@@ -758,6 +760,9 @@ function countOf(key, body) {
  * @property {string | Uint8Array | undefined} [key] its private key, unless `cert` contains it
  */
 
+/** @type {(client: Client, path: string, body: Uint8Array) => Promise<{etag: string}>} */
+let putWithRetries;
+
 /** Any number of concurrent tasks can share a client. */
 export class Client {
   /** Where the last redirect has led. */
@@ -773,6 +778,11 @@ export class Client {
   #slots = new Slots(MAX_CALLS);
   /** @type {Map<string, {error: unknown, time: number}>} the last one of each member */
   #failures = new Map();
+
+  static {
+    // A subclass may rename the keys of Client.put, which the renewals would then not find.
+    putWithRetries = (client, path, body) => client.#retry('PUT', path, {body});
+  }
 
   /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
   constructor(members, token, options = {}) {
@@ -1133,6 +1143,12 @@ export class Client {
 /** The end of a lock's value. The UUID tells a holder that the key is its own. */
 const OWNER = /(^|\n)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
+/** @param {Buffer} value */
+function lockValueOf(value) {
+  const separator = value.length > 0 ? '\n' : '';
+  return Buffer.concat([value, Buffer.from(separator + randomUUID())]);
+}
+
 /** @param {{status: number, etag: string, bytes: Uint8Array}} got */
 function holderOf(got) {
   if (got.status === 404) return null;
@@ -1179,46 +1195,49 @@ async function* pollHolders(client, key, signal) {
 /** @type {Set<Claim>} the locks that this program holds */
 const heldHere = new Set();
 
-/** A key with a TTL that one call of withLock tries to own: the lock, or a waiter's ticket. */
+/** A key with a TTL that one call tries to own: a lock, a waiter's ticket, or a registration. */
 class Claim {
-  /**
-   * @param {Client} client @param {string} key @param {number} ttl @param {string} owner a UUID
-   * @param {Uint8Array} [value] it precedes the UUID, on a line of its own
-   */
-  constructor(client, key, ttl, owner, value) {
+  /** 0: the key is not known to exist. */
+  etag = 0;
+  /** A write has had an unknown outcome, so the key may exist with another ETag. */
+  isInDoubt = false;
+  heldUntil = 0;
+
+  /** @param {Client} client @param {string} key @param {number} ttl @param {Buffer} body */
+  constructor(client, key, ttl, body) {
     this.client = client;
     this.key = key;
     this.path = `/db/${encodeKey(key)}`;
     this.ttl = ttl;
     this.intervalMs = Math.min(ttl * 1000 / 6, MAX_TIMER_MS);
-    this.owner = owner;
-    this.body = value?.length ? Buffer.concat([value, Buffer.from(`\n${owner}`)]) : owner;
-    this.mayExist = false;
-    this.etag = 0;
-    this.heldUntil = 0;
+    this.body = body;
   }
 
   held() {
     return performance.now() < this.heldUntil;
   }
 
-  /**
-   * Only the value tells who has the key: after a 504, a 412 may be due to our own write.
-   * @param {{body: string}} got
-   */
-  isMine(got) {
-    return got.body.endsWith(this.owner);
+  /** Returns heldUntil for a request that is sent now. A tenth of the TTL is left for the work to stop. */
+  nextLimit() {
+    return performance.now() + 0.9 * this.ttl * 1000;
   }
 
-  /** @param {AbortSignal} signal */
+  /**
+   * Only the value tells who has the key: after a 504, a 412 may be due to our own write.
+   * @param {{status: number, bytes: Uint8Array}} got
+   */
+  isMine(got) {
+    return got.status === 200 && this.body.equals(got.bytes);
+  }
+
+  /** @param {AbortSignal} [signal] */
   async create(signal) {
     const options = {headers: {'If-None-Match': '*'}, body: this.body, signal};
     try {
       const got = await this.client.request('PUT', `${this.path}?ttl=${this.ttl}`, options);
-      if (got.status !== 412) this.mayExist = true;
       if (got.status === 201) this.etag = revisionOf(got);
     } catch (error) {
-      if (error instanceof UnknownOutcome) this.mayExist = true;
+      if (error instanceof UnknownOutcome) this.isInDoubt = true;
       throw error;
     }
   }
@@ -1229,35 +1248,67 @@ class Claim {
     return (await this.client.request(method, this.path, {headers, timeoutMs, signal})).status === 204;
   }
 
-  /** @param {AbortSignal} [signal] */
+  /**
+   * Returns the new heldUntil, which is 0 if the key was deleted or replaced.
+   * @param {AbortSignal} [signal]
+   */
   async renew(signal) {
-    // The TTL counts from before the request. A tenth of it is left for the work to stop.
-    const next = performance.now() + 0.9 * this.ttl * 1000;
-    this.heldUntil = await this.ifMine('PATCH', signal) ? next : 0;
-    return this.held();
+    const limit = this.nextLimit();
+    return await this.ifMine('PATCH', signal) ? limit : 0;
   }
 
-  /** Renews the key in the background, and returns a function that releases it. */
-  keepAlive() {
-    const releasing = new AbortController();
-    const run = async () => {
-      while (this.held()) {
-        try {
-          if (releasing.signal.aborted) return await this.ifMine('DELETE');
-          await this.renew();
-          await sleep(this.intervalMs, releasing.signal);
-        } catch (error) {
-          await backOff(error);
-        }
+  /**
+   * Renews the key until the signal, or until it is lost. A late response does not undo a loss,
+   * which the work may have seen.
+   * @param {AbortSignal} stop
+   */
+  async keepRenewing(stop) {
+    const continues = () => this.held() && !stop.aborted;
+    while (continues()) {
+      try {
+        const limit = await this.renew();
+        if (continues()) this.heldUntil = limit;
+        if (continues()) await sleep(this.intervalMs, stop);
+      } catch (error) {
+        if (error instanceof Unavailable) await backOff(error);
+        else this.giveUp(error);
       }
-    };
-    const running = run().catch(error => console.error(`raftd: ${error.message}`)).finally(() => {
+    }
+  }
+
+  /** @param {unknown} error one that no caller awaits */
+  giveUp(error) {
+    console.error(`raftd: ${this.key}: ${Object(error).message}`);
+    this.heldUntil = 0;
+  }
+
+  /** Renews a lock in the background. Returns a function that releases it, and tells whether it was lost. */
+  keepLocked() {
+    const stop = new AbortController(), renewals = this.keepRenewing(stop.signal);
+    return async () => {
+      const hasLapsed = !this.held();
+      stop.abort();
+      await renewals;
+      const wasTaken = await this.unlock();
       this.heldUntil = 0;
-    });
-    return () => {
-      releasing.abort();
-      return running;
+      return {isLost: hasLapsed || wasTaken};
     };
+  }
+
+  /** Deletes a held key. Returns true if another client had already deleted or replaced it. */
+  async unlock() {
+    let mayBeDeleted = false;
+    while (this.held()) {
+      try {
+        if (await this.ifMine('DELETE')) return false;
+        return !mayBeDeleted && this.held(); // otherwise it may have expired after the work
+      } catch (error) {
+        if (error instanceof UnknownOutcome) mayBeDeleted = true;
+        if (error instanceof Unavailable) await backOff(error);
+        else this.giveUp(error);
+      }
+    }
+    return false;
   }
 
   /** @param {number} etag */
@@ -1276,10 +1327,11 @@ class Claim {
   /** Deletes the key if it is ours. If no member can do so, the key expires instead. */
   async abandon() {
     const deadline = performance.now() + CLEAN_UP_MS;
-    for (let attempts = 1; this.mayExist; attempts++) {
+    for (let attempts = 1; this.etag !== 0 || this.isInDoubt; attempts++) {
       try {
         await this.delete();
-        this.mayExist = false;
+        this.etag = 0;
+        this.isInDoubt = false;
       } catch (error) {
         if (!(error instanceof Unavailable)) return;
         if (attempts <= this.client.members.length) continue;
@@ -1300,7 +1352,7 @@ class Waiter {
     this.deadline = performance.now() + 1000 * timeout;
     this.prefix = `${lock.key}.waiting-`;
     const id = randomBytes(8).toString('hex');
-    this.ticket = fair ? new Claim(lock.client, this.prefix + id, lock.ttl, lock.owner) : null;
+    this.ticket = fair ? new Claim(lock.client, this.prefix + id, lock.ttl, Buffer.from(randomUUID())) : null;
     this.warnsOfNesting = timeout === Infinity;
   }
 
@@ -1313,7 +1365,7 @@ class Waiter {
     try {
       for (;;) {
         await this.acquire();
-        const release = this.lock.keepAlive();
+        const release = this.lock.keepLocked();
         await this.ticket?.abandon(); // this can take long enough to lose the lock
         if (this.lock.held() && !this.signal.aborted) return release;
         await release();
@@ -1388,7 +1440,7 @@ class Waiter {
     }
     if (got.status !== 200) return;
     lock.etag = revisionOf(got);
-    await lock.renew(signal);
+    lock.heldUntil = await lock.renew(signal);
   }
 
   /**
@@ -1398,7 +1450,7 @@ class Waiter {
   async waitForChange(path, etag) {
     while (!this.isLate()) {
       throwIfCancelled(this.signal);
-      if (this.ticket && !await this.ticket.renew(this.signal)) return null;
+      if (this.ticket && await this.ticket.renew(this.signal) === 0) return null;
       const limitMs = Math.min(POLL_MS, this.ticket?.intervalMs ?? POLL_MS, this.deadline - performance.now());
       const waitMs = Math.max(1, Math.ceil(limitMs));
       const got = await longPoll(this.client, path, {etag, waitMs, signal: this.signal});
@@ -1428,6 +1480,7 @@ class Waiter {
 /**
  * Holds the lock while `work` runs, which must check held() before each step. `fence` is the
  * fencing token, which increases with each holder. The lock is not reentrant.
+ * If the lock was lost during the work, it throws LockLost, unless the work has thrown an error.
  * The promise's cancel() ends the wait with Cancelled. Nothing cancels work that has begun.
  * @template T @param {Client} client @param {string} key @param {number} ttl in seconds
  * @param {(lock: {key: string, fence: number, held: () => boolean}) => Promise<T>} work
@@ -1439,17 +1492,80 @@ export function withLock(client, key, ttl, work, options = {}) {
     const {timeout = Infinity, fair = false, value = '', signal} = checkObject(options);
     if (typeof work !== 'function') throw wrongType('the work', 'a function');
     checkBoolean(fair, 'fair');
-    const bytes = toBytes(value);
-    const lock = new Claim(client, key, checkNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID(), bytes);
+    const lock = new Claim(client, key, checkNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), lockValueOf(toBytes(value)));
     const cancellation = anyOf(handle.signal, checkSignal(signal), closingOf(client).signal);
-    const release = await new Waiter(lock, {timeout: checkNumber(timeout, 'timeout'), fair, signal: cancellation}).hold();
+    const waiter = new Waiter(lock, {timeout: checkNumber(timeout, 'timeout'), fair, signal: cancellation});
+    const release = await waiter.hold();
+    let result, isLost;
     heldHere.add(lock);
     try {
-      return await work({key, fence: lock.etag, held: () => lock.held()});
+      result = await work({key, fence: lock.etag, held: () => lock.held()});
     } finally {
       heldHere.delete(lock);
-      await release();
+      ({isLost} = await release());
     }
+    if (isLost) throw new LockLost(`the lock ${key} was lost during the work`);
+    return result;
   }
   return Object.assign(run(), {cancel: () => cancelCall(handle)});
+}
+
+// ---- registrations ----
+
+/** The key of withKeepAlive. Its ETag tells whose it is, because another client may put the same value. */
+class Registration extends Claim {
+  /** @param {{status: number, bytes: Uint8Array}} got */
+  isMine(got) {
+    return this.isInDoubt && super.isMine(got);
+  }
+
+  /** Replaces any existing key, such as that of the program's previous run. */
+  async register() {
+    const limit = this.nextLimit();
+    this.etag = revisionOf(await putWithRetries(this.client, `${this.path}?ttl=${this.ttl}`, this.body));
+    this.heldUntil = limit;
+  }
+
+  /** Creates the key if it is missing, and holds it again if it is then ours. */
+  async restore() {
+    await this.create();
+    if (this.isInDoubt) {
+      const got = await this.client.request('GET', this.path);
+      if (this.isMine(got)) this.etag = revisionOf(got);
+      this.isInDoubt = false;
+    }
+    this.heldUntil = await this.renew();
+  }
+
+  /** @param {AbortSignal} stop */
+  async keepRegistered(stop) {
+    for (;;) {
+      await this.keepRenewing(stop);
+      if (stop.aborted) return;
+      await this.restore().catch(error => this.giveUp(error));
+      await sleep(Math.min(this.intervalMs, POLL_MS), stop); // an error that recurs must not cause a busy loop
+    }
+  }
+}
+
+/**
+ * Puts the key with a TTL, renews it while `work` runs, and then deletes it unless another client
+ * has replaced it. A key that has vanished is created again; until then, held() returns false.
+ * @template T @param {Client} client @param {string} key @param {string | Uint8Array} value
+ * @param {number} ttl in seconds
+ * @param {(registration: {key: string, held: () => boolean}) => Promise<T>} work @returns {Promise<T>}
+ */
+export async function withKeepAlive(client, key, value, ttl, work) {
+  if (typeof work !== 'function') throw wrongType('the work', 'a function');
+  const registration = new Registration(client, key, checkTtl(ttl), toBytes(value));
+  await registration.register();
+  const stop = new AbortController(), renewals = registration.keepRegistered(stop.signal);
+  try {
+    return await work({key, held: () => registration.held()});
+  } finally {
+    stop.abort();
+    await renewals;
+    registration.heldUntil = 0;
+    await registration.abandon();
+  }
 }

@@ -167,6 +167,130 @@ async function fair() {
   }, {fair: true});
 }
 
+/** Returns a client whose requests pass through `intercept(method, send)`. */
+function intercepted(intercept) {
+  class Intercepted extends raftd.Client {
+    request(method, ...rest) {
+      return intercept(method, () => super.request(method, ...rest));
+    }
+  }
+  return new Intercepted(MEMBERS, env.API_TOKEN, {ca: env.CA, timeout: 300});
+}
+
+/** Returns a client that loses the response to the next request with this method after `losesNext`. */
+function lossy() {
+  let doomed;
+  const by = intercepted(async (method, send) => {
+    const got = await send();
+    if (method !== doomed) return got;
+    doomed = undefined;
+    throw new raftd.UnknownOutcome('injected');
+  });
+  return Object.assign(by, {losesNext: method => { doomed = method; }});
+}
+
+/** The response to a renewal arrives after held() has returned false. */
+async function staysLost(key) {
+  const lapse = Promise.withResolvers(), answer = Promise.withResolvers();
+  let isWorking = false;
+  const delayed = intercepted(async (method, send) => {
+    if (method !== 'PATCH' || !isWorking) return send();
+    await lapse.promise;
+    answer.resolve();
+    return {status: 204};
+  });
+  await assert.rejects(raftd.withLock(delayed, key, 2, async lock => {
+    isWorking = true;
+    await waitUntil(() => !lock.held());
+    lapse.resolve();
+    await Promise.race([answer.promise, sleep(1000)]); // on a slow machine, no renewal may be pending
+    await sleep(0);
+    assert(!lock.held());
+  }), raftd.LockLost);
+}
+
+async function lockLost() {
+  const key = 'js/lock-lost', failure = new Error('of the work');
+  await assert.rejects(raftd.withLock(client, key, 900, () => client.delete(key)), /^LockLost.*js\/lock-lost/);
+  await assert.rejects(raftd.withLock(client, key, 2, async lock => {
+    await client.put(key, 'another holder');
+    await waitUntil(() => !lock.held());
+  }), raftd.LockLost);
+  assert(await client.delete(key));
+  await assert.rejects(raftd.withLock(client, key, 900, async () => {
+    await client.delete(key);
+    throw failure;
+  }), error => error === failure);
+
+  // A repeated release does not find the key, but that is no loss.
+  const by = lossy();
+  by.losesNext('DELETE');
+  assert(await fenceOf(key, {}, by));
+  await staysLost(key);
+}
+
+async function keepAlive() {
+  const key = 'js/service', failure = new Error('of the work'), by = lossy();
+  const etagOf = async () => (await client.get(key))?.etag;
+  await client.put(key, 'of the previous run', {ttl: 900});
+  const ended = await raftd.withKeepAlive(client, key, 'alpha:80', 900, async registration => {
+    assert.deepEqual([(await client.get(key)).text, (await expiryOf(key)).ttl], ['alpha:80', 900]);
+    assert(registration.key === key && registration.held());
+    return registration;
+  });
+  assert.deepEqual([ended.held(), await client.get(key)], [false, null]);
+  await assert.rejects(raftd.withKeepAlive(client, key, '', 900, () => Promise.reject(failure)), failure);
+  assert.equal(await client.get(key), null);
+
+  await raftd.withKeepAlive(client, key, 'same', 900, () => client.put(key, 'same'));
+  assert(await client.delete(key), "another client's key remains");
+
+  await raftd.withKeepAlive(by, key, 'same', 2, async ({held}) => {
+    sent.length = 0;
+    await waitUntil(() => countSent(/^PATCH .*service/) >= 3);
+    await client.delete(key);
+    await waitUntil(etagOf);
+
+    const other = await client.put(key, 'same');
+    await waitUntil(() => !held());
+    sent.length = 0;
+    await waitUntil(() => countSent(/^PUT .*service/) >= 3);
+    assert.deepEqual([held(), await etagOf()], [false, other]);
+    await client.delete(key);
+    await waitUntil(held);
+  });
+  assert.equal(await client.get(key), null);
+
+  // The key is recognized although the response to its creation is lost.
+  await raftd.withKeepAlive(by, key, 'same', 12, async ({held}) => {
+    by.losesNext('PUT');
+    await client.delete(key);
+    await waitUntil(etagOf);
+    const etag = await etagOf();
+    await waitUntil(held);
+    assert.equal(await etagOf(), etag);
+  });
+  assert.equal(await client.get(key), null);
+
+  await survivesOutage(key, raftd.NotApplied);
+  await survivesOutage(key, raftd.Rejected);
+  const dead = connect([env.CLOSED], {timeout: 0});
+  await assert.rejects(raftd.withKeepAlive(dead, key, '', 9, assert.fail), raftd.NotApplied);
+}
+
+/** All requests fail until the key has expired. */
+async function survivesOutage(key, Failure) {
+  let isCutOff = false;
+  const by = intercepted((method, send) => isCutOff ? Promise.reject(new Failure('injected')) : send());
+  await raftd.withKeepAlive(by, key, 'alpha:80', 2, async ({held}) => {
+    isCutOff = true;
+    await waitUntil(async () => await client.get(key) === null);
+    assert(!held());
+    isCutOff = false;
+    await waitUntil(async () => held() && (await client.get(key))?.text === 'alpha:80');
+  });
+}
+
 async function connections() {
   for (let i = 0; i < 250; i++) {
     const etag = await client.put('js/kept', '1');
@@ -267,6 +391,7 @@ async function types() {
     ...['1', 1n, true, 2 ** 53].map(by => () => client.increment('k', by)),
     () => client.list(1), () => fenceOf('k', {fair: 1}), async () => connect(MEMBERS, {timeout: NaN}),
     async () => connect(MEMBERS, {retryProxyErrors: 'false'}),
+    () => raftd.withKeepAlive(client, 'k', 'v', 30), () => raftd.withKeepAlive(client, 'k', 30, 'v', assert.fail),
     async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
     async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
   ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));
@@ -682,7 +807,7 @@ async function own() {
 const scenarios = {
   keys, lost, count, shared, fair, connections, counters, types, tls, idle, cancel, election, own, exits, closes,
   proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, credentials,
-  begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits,
+  begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits, lock_lost: lockLost, keep_alive: keepAlive,
 };
 process.exitCode = 1; // Node.js also exits if a promise can never settle
 scenarios[argv[2]]().then(() => { process.exitCode = 0; });
