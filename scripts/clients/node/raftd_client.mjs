@@ -293,9 +293,11 @@ function fileReader(path, option) {
   /** @type {Buffer | undefined} */
   let piped;
   return () => {
+    if (piped) return piped;
     try {
       if (statSync(absolute).isFile()) return readFileSync(absolute);
-      return piped ??= readFileSync(absolute);
+      piped = readFileSync(absolute);
+      return piped;
     } catch (error) {
       const {code} = Object(error);
       throw Object.assign(new Error(`cannot read the file of the option ${option}: ${code}`), {code});
@@ -334,7 +336,7 @@ function pemReader(source, option) {
 
 /** @param {{ca?: string, cert?: string, key?: string}} pem */
 function secureContextOf({ca, cert, key = cert}) {
-  if (!key) return createSecureContext({ca});
+  if (!key) return ca ? createSecureContext({ca}) : undefined;
   if (!cert) throw new TypeError('the option key needs the option cert');
   if (!key.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
   // OpenSSL compares the two only if they use the same algorithm.
@@ -496,7 +498,10 @@ class Pool {
     });
     if (this.agent instanceof https.Agent) {
       const connect = this.agent.createConnection.bind(this.agent);
-      this.agent.createConnection = options => connect({...options, secureContext: certificates.currentContext()});
+      this.agent.createConnection = options => {
+        const secured = {...options, secureContext: certificates.currentContext()};
+        return connect(secured);
+      };
     }
     /** @type {WeakMap<Socket, number>} */
     this.idleSince = new WeakMap();

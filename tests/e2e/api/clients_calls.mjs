@@ -440,8 +440,10 @@ async function reloadsCertificates() {
 
   const ca = readFileSync(env.CA, 'utf8'), otherCa = readFileSync(env.OTHER_CA, 'utf8');
   const otherKind = generateKeyPairSync('ed448').privateKey.export({type: 'pkcs8', format: 'pem'});
-  for (const [file, contents] of [[files.ca, ''], [files.ca, ca.slice(0, -100)], [files.ca, otherCa + ca.slice(0, -100)],
-    [files.ca, null], [files.cert, ''], [files.key, null], [files.key, otherKind]]) {
+  for (const [file, contents] of [
+    ...['', null, ca.slice(0, -100), otherCa + ca.slice(0, -100)].map(text => [files.ca, text]),
+    [files.cert, ''], [files.key, null], [files.key, otherKind],
+  ]) {
     const complete = readFileSync(file);
     warnings.length = 0;
     if (contents === null) rmSync(file);

@@ -12,6 +12,8 @@ export declare class LockTimeout extends Error {
 }
 export declare class LockUnavailable extends LockTimeout {
 }
+export declare class LockLost extends Error {
+}
 export declare class Untrusted extends NotApplied {
 }
 export declare class Cancelled extends Error {
@@ -48,14 +50,10 @@ export type Update = {
     reset: boolean;
     changes: Map<string, Uint8Array | null>;
 };
-export type Counter = {
-    text: string;
-    etag: number;
-    ttl?: number;
-};
 export type ClientOptions = {
     timeout?: number | undefined;
     retryProxyErrors?: boolean | undefined;
+    tokenFile?: string | undefined;
     ca?: string | Uint8Array | undefined;
     cert?: string | Uint8Array | undefined;
     key?: string | Uint8Array | undefined;
@@ -63,10 +61,11 @@ export type ClientOptions = {
 export declare class Client {
     #private;
     members: string[];
-    headers: Record<string, string>;
     timeout: number;
     retryProxyErrors: boolean;
     constructor(members: string[], token?: string, options?: ClientOptions);
+    get headers(): Record<string, string>;
+    set headers(headers: Record<string, string>);
     close(options?: {
         cancel?: boolean | undefined;
     }): void;
@@ -113,3 +112,7 @@ export declare function withLock<T>(client: Client, key: string, ttl: number, wo
 }) => Promise<T>, options?: LockOptions): Promise<T> & {
     cancel: () => void;
 };
+export declare function withKeepAlive<T>(client: Client, key: string, value: string | Uint8Array, ttl: number, work: (registration: {
+    key: string;
+    held: () => boolean;
+}) => Promise<T>): Promise<T>;
