@@ -889,7 +889,7 @@ export class Client {
     let path = `/db/${encodeKey(key)}?increment=${checkInteger(by, 'the increment', Number.MIN_SAFE_INTEGER)}`;
     if (ttl !== undefined) path += `&ttl=${checkTtl(ttl)}`;
     try {
-      return countOf(key, bodyOf(await this.#retryUnapplied('POST', path, {})));
+      return countOf(key, bodyOf(await this.#retry('POST', path, {}, {retryProxyErrors: false})));
     } catch (error) {
       throw incrementError(key, error);
     }
@@ -898,40 +898,23 @@ export class Client {
   // ---- requests ----
 
   /**
-   * Like #retryUnapplied, but honours retryProxyErrors.
-   * @param {string} method @param {string} path @param {Options} options
-   */
-  async #retry(method, path, options) {
-    /** @type {Error | undefined} of the first attempt that may have been applied */
-    let doubt;
-    try {
-      return await this.#retryUnapplied(method, path, options, error => {
-        if (!(error instanceof ProxyRefusal && this.retryProxyErrors)) throw error;
-        doubt ??= error;
-      });
-    } catch (error) {
-      // A conflict, too, may be due to such an attempt.
-      throw error instanceof UnknownOutcome ? error : doubt ?? error;
-    }
-  }
-
-  /**
    * Repeats a request that has changed nothing, until the client's timeout.
    * @param {string} method @param {string} path @param {Options} options
-   * @param {(error: unknown) => void} onOtherError if it returns, the request is repeated too
    */
-  async #retryUnapplied(method, path, options, onOtherError = error => { throw error; }) {
+  async #retry(method, path, options, {retryProxyErrors = this.retryProxyErrors} = {}) {
     const start = performance.now(), deadline = start + 1000 * this.timeout;
+    let doubt; // an attempt that may have been applied, and have caused a later conflict
     for (;;) {
-      await this.#awaitTurn(deadline);
       try {
+        await this.#awaitTurn(deadline);
         const got = await this.request(method, path, options).finally(() => this.#slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
-        if (!(error instanceof NotApplied)) onOtherError(error);
-        if (performance.now() >= deadline) throw error;
-        this.#checkTrust(start);
+        if (error instanceof ProxyRefusal && retryProxyErrors) doubt ??= error;
+        else if (!(error instanceof NotApplied)) throw doubt ?? error;
+        const final = performance.now() >= deadline ? error : this.#trustError(start);
+        if (final) throw doubt ?? final;
         await backOff(error);
       }
     }
@@ -948,10 +931,10 @@ export class Client {
   }
 
   /**
-   * Reports a wrong certificate once no member is left to try, because waiting will not help.
+   * Returns the error for a wrong certificate once no member is left to try, because waiting will not help.
    * @param {number} since earlier failures do not count
    */
-  #checkTrust(since) {
+  #trustError(since) {
     let untrusted;
     for (const member of this.members) {
       const failure = this.#failures.get(member);
@@ -959,7 +942,7 @@ export class Client {
       if (failure.error instanceof Untrusted) untrusted = new Untrusted(`${member}: ${failure.error.message}`);
       else if (!(failure.error instanceof Unreachable)) return;
     }
-    if (untrusted) throw untrusted;
+    return untrusted;
   }
 
   /**
