@@ -1,22 +1,22 @@
 // A client for raftd, for Node.js 26 or later. See raftd-recipes(7).
 // It does not use fetch, which cannot tell whether a failed request was sent.
 import {Buffer} from 'node:buffer';
-import {randomBytes, randomUUID} from 'node:crypto';
+import {createPrivateKey, randomBytes, randomUUID, X509Certificate} from 'node:crypto';
 import dns from 'node:dns';
 import {addAbortListener} from 'node:events';
-import {readFileSync} from 'node:fs';
+import {readFileSync, statSync} from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import {isIP} from 'node:net';
+import {resolve as resolvePath} from 'node:path';
 import {buffer as readAll} from 'node:stream/consumers';
 import {setImmediate as nextIteration, setTimeout as delay} from 'node:timers/promises';
 import {createSecureContext} from 'node:tls';
 import {urlToHttpOptions} from 'node:url';
-import {inspect, promisify, types} from 'node:util';
+import {isDeepStrictEqual, promisify, types} from 'node:util';
 
 /** @import {LookupAddress} from 'node:dns' */
 /** @import {LookupFunction, Socket} from 'node:net' */
-/** @import {SecureContext} from 'node:tls' */
 
 const CONNECT_MS = 3000;
 const REQUEST_MS = 9000; // a member responds within 5 seconds, or 7 if it forwards the request
@@ -29,9 +29,10 @@ const MAX_HANDSHAKES = 32; // at once to one address; a burst of them would time
 const SLOW_LOOKUP_MS = 100; // after this time, the previous addresses of a host are used
 const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire anyway
 const CLEAN_UP_PAUSE_MS = 200; // before such a request is repeated on a member that has refused it
+const TOKEN_WAIT_MS = 10000; // for a token file that is being replaced
+const TOKEN_POLL_MS = 100;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 const MAX_TTL_SECONDS = 9e9;
-const MARKER_SECONDS = 600; // how long the marker of an interrupted increment remains
 
 /** A temporary failure: one of the next two. */
 export class Unavailable extends Error {}
@@ -47,6 +48,8 @@ export class Conflict extends Error {}
 export class LockTimeout extends Error {}
 /** No member has answered, so the lock may be free. */
 export class LockUnavailable extends LockTimeout {}
+/** The lock was lost before the work had ended, so another holder may have run at the same time. */
+export class LockLost extends Error {}
 /** One side of a TLS connection does not accept the certificate of the other. */
 export class Untrusted extends NotApplied {}
 /** A waiting call was ended by its handle, by Client.close({cancel: true}), or by a signal. */
@@ -63,7 +66,7 @@ class AbortError extends Cancelled {
 class Unreachable extends NotApplied {}
 /** A 408, 429 or 503 that does not come from raftd. */
 class ProxyRefusal extends UnknownOutcome {}
-for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout, Cancelled, AbortError])
+for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout, LockLost, Cancelled, AbortError])
   Kind.prototype.name = Kind.name;
 
 export class Entry {
@@ -152,7 +155,7 @@ const cancelCall = handle => handle.abort(new Cancelled('the call was cancelled'
 function cancellable(client, options, generate) {
   const handle = new AbortController(), closing = closingOf(client).signal;
   async function* run() {
-    const signal = anyOf(handle.signal, toSignal(toObject(options).signal), closing);
+    const signal = anyOf(handle.signal, checkSignal(checkObject(options).signal), closing);
     try {
       yield* generate(signal);
     } catch (error) {
@@ -187,91 +190,77 @@ async function backOff(error, signal) {
 
 // ---- arguments ----
 
-/** @param {string} name @param {string} expected @param {unknown} value */
-function wrongType(name, expected, value) {
-  return new TypeError(`${name} must be ${expected}, not ${inspect(value, {depth: 0}).slice(0, 60)}`);
-}
-
 /**
- * Also accepts a falsy value, which results from an expression such as `ttl && {ttl}`.
- * @template T @param {T} value @returns {T}
+ * The message omits the value, which may be a secret.
+ * @param {string} name @param {string} expected
  */
-function toObject(value, name = 'the options') {
-  if (!value) return /** @type {T} */ ({});
-  if (typeof value !== 'object' || Symbol.iterator in Object(value)) throw wrongType(name, 'an object', value);
+const wrongType = (name, expected) => new TypeError(`${name} must be ${expected}`);
+
+/** @template T @param {T} value @returns {T} */
+function checkObject(value, name = 'the options') {
+  if (typeof value !== 'object' || value === null || Symbol.iterator in value) throw wrongType(name, 'an object');
   return value;
 }
 
-/**
- * Also accepts a BigInt, or a numeric string such as an environment variable.
- * @param {unknown} value @param {string} name
- */
-function toNumber(value, name, min = -Infinity, max = Infinity) {
-  const isConvertible = ['number', 'bigint', 'string'].includes(typeof value) && value !== '';
-  const number = isConvertible ? Number(value) : NaN;
-  if (Number.isNaN(number)) throw wrongType(name, 'a number', value);
-  if (number < min || number > max) throw new RangeError(`${name} must be from ${min} to ${max}, not ${value}`);
-  return number;
+/** @param {unknown} value @param {string} name */
+function checkString(value, name) {
+  if (typeof value !== 'string') throw wrongType(name, 'a string');
+  return value;
 }
 
 /** @param {unknown} value @param {string} name */
-function toInteger(value, name, min = 0, max = Number.MAX_SAFE_INTEGER) {
-  const number = toNumber(value, name, min, max);
-  if (!Number.isInteger(number)) throw new RangeError(`${name} must be an integer, not ${value}`);
+function checkBoolean(value, name) {
+  if (typeof value !== 'boolean') throw wrongType(name, 'true or false');
+  return value;
+}
+
+/** @param {unknown} value @param {string} name */
+function checkNumber(value, name, min = -Infinity, max = Infinity) {
+  if (typeof value !== 'number' || Number.isNaN(value)) throw wrongType(name, 'a number');
+  if (value < min || value > max) throw new RangeError(`${name} must be from ${min} to ${max}, not ${value}`);
+  return value;
+}
+
+/** @param {unknown} value @param {string} name */
+function checkInteger(value, name, min = 0, max = Number.MAX_SAFE_INTEGER) {
+  const number = checkNumber(value, name, min, max);
+  if (!Number.isInteger(number)) throw new RangeError(`${name} must be an integer, not ${number}`);
   return number;
 }
 
-/**
- * NaN results from Number() of an environment variable that is not set.
- * @param {unknown} value
- */
-const isUnset = value => value === undefined || value === null || Number.isNaN(value);
+/** @param {unknown} ttl */
+const checkTtl = ttl => checkInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
 
-/** @param {unknown} ttl @returns {number | undefined} undefined: the key is permanent */
-const toTtl = ttl => isUnset(ttl) || ttl === Infinity ? undefined : toInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
-
-/** @param {unknown} seconds NaN: no limit; any other falsy value: 0 */
-const toTimeout = seconds => Number.isNaN(seconds) ? Infinity : toNumber(seconds || 0, 'timeout');
-
-/** @param {any} signal @returns {AbortSignal | undefined} */
-function toSignal(signal) {
-  if (!signal) return undefined;
-  if (!(signal instanceof AbortSignal)) throw wrongType('signal', 'an AbortSignal', signal);
+/** @param {AbortSignal | undefined} signal */
+function checkSignal(signal) {
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw wrongType('signal', 'an AbortSignal');
   return signal;
 }
 
-/**
- * Accepts whatever has a meaningful text form, such as a number or a URL.
- * @param {unknown} value @param {string} name
- */
-function toText(value, name) {
-  const meaningless = [undefined, Object.prototype.toString, Array.prototype.toString, Function.prototype.toString];
-  if (meaningless.includes(Object(value).toString)) throw wrongType(name, 'a string', value);
-  return String(value);
+/** @param {string} member */
+function originOf(member) {
+  const origin = URL.parse(member)?.origin ?? '';
+  if (!/^https?:/.test(origin)) throw wrongType('a member', 'a URL such as https://alpha:4001');
+  return origin;
 }
 
-/**
- * Buffer.from alone would silently turn each element of any array into one byte.
- * @param {any} value
- */
-function toBytes(value) {
-  if (typeof value === 'string' || types.isStringObject(value) || types.isDate(value)) return Buffer.from(value);
-  if (types.isAnyArrayBuffer(value) || value?.BYTES_PER_ELEMENT === 1) return Buffer.from(value);
-  const elements = value?.type === 'Buffer' ? value.data : value; // the JSON form of a Buffer
-  if (Array.isArray(elements) && elements.every(byte => byte === (byte & 255))) return Buffer.from(elements);
-  throw wrongType('a value', 'a string or a Uint8Array', value);
+/** @param {unknown} value @returns {value is string | Uint8Array} */
+const isStringOrBytes = value => typeof value === 'string' || types.isUint8Array(value);
+
+/** @param {unknown} value */
+function toBytes(value, name = 'a value') {
+  if (!isStringOrBytes(value)) throw wrongType(name, 'a string or a Uint8Array');
+  return Buffer.from(value);
 }
 
 /** @param {Body | undefined} body @returns {Promise<{bytes?: Uint8Array, type?: string | null}>} */
 async function encodeBody(body) {
   if (body === undefined || body === null) return {};
-  if (types.isAnyArrayBuffer(body)) return {bytes: Buffer.from(body)};
-  if (ArrayBuffer.isView(body)) return {bytes: Buffer.from(body.buffer, body.byteOffset, body.byteLength)};
-  if (['Blob', 'File', 'FormData', 'URLSearchParams'].includes(Object(body)[Symbol.toStringTag])) {
-    const encoded = new Response(/** @type {any} */ (body));
-    return {bytes: Buffer.from(await encoded.arrayBuffer()), type: encoded.headers.get('Content-Type')};
-  }
-  return {bytes: Buffer.from(toText(body, 'the body'))};
+  if (isStringOrBytes(body)) return {bytes: toBytes(body)};
+  const hasNoEncoding = Array.isArray(body) || String(body) === '[object Object]';
+  if (hasNoEncoding) throw wrongType('the body', 'a string, bytes or a form');
+  const encoded = new Response(/** @type {any} */ (body));
+  return {bytes: await encoded.bytes(), type: encoded.headers.get('Content-Type')};
 }
 
 /**
@@ -280,7 +269,7 @@ async function encodeBody(body) {
  */
 async function prepare({headers = {}, body, timeoutMs, signal}) {
   const {bytes, type} = await encodeBody(body);
-  const all = {...type && {'Content-Type': type}, ...toObject(headers, 'the headers')};
+  const all = {...type && {'Content-Type': type}, ...checkObject(headers, 'the headers')};
   for (const [name, value] of Object.entries(all)) {
     http.validateHeaderName(name);
     http.validateHeaderValue(name, value);
@@ -288,26 +277,102 @@ async function prepare({headers = {}, body, timeoutMs, signal}) {
   // Node.js omits the length in a GET or DELETE, whose body would then be read as the next request.
   const isChunked = Object.keys(all).some(name => name.toLowerCase() === 'transfer-encoding');
   if (bytes && !isChunked) Object.assign(all, {'Content-Length': String(bytes.length)});
-  timeoutMs = toNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS);
-  return {headers: all, body: bytes, timeoutMs, signal: toSignal(signal)};
+  timeoutMs = checkNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS);
+  return {headers: all, body: bytes, timeoutMs, signal: checkSignal(signal)};
 }
 
-/** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} name */
-function readPem(source, name) {
-  if (!source) return undefined;
-  const text = types.isUint8Array(source) ? Buffer.from(source).toString() : toText(source, name);
-  if (text.includes('-----BEGIN ')) return text;
-  const contents = readFileSync(/** @type {string} */ (source), 'utf8');
-  if (!contents.includes('-----BEGIN ')) throw new TypeError(`${name}: ${text} is not a PEM file`);
-  return contents;
+// ---- credentials ----
+
+/**
+ * Returns a function that returns the file's current contents. A pipe is read only once.
+ * Errors omit the path, because it may be a secret that was passed by mistake.
+ * @param {string} path @param {string} option
+ */
+function fileReader(path, option) {
+  const absolute = resolvePath(path); // the program may change its directory
+  /** @type {Buffer | undefined} */
+  let piped;
+  return () => {
+    if (piped) return piped;
+    try {
+      if (statSync(absolute).isFile()) return readFileSync(absolute);
+      piped = readFileSync(absolute);
+      return piped;
+    } catch (error) {
+      const {code} = Object(error);
+      throw Object.assign(new Error(`cannot read the file of the option ${option}: ${code}`), {code});
+    }
+  };
 }
 
-/** @param {ClientOptions} options */
-function secureContextOf({ca, cert, key}) {
-  if (key && !cert) throw new TypeError('the option key needs the option cert');
-  const pem = {ca: readPem(ca, 'ca'), cert: readPem(cert, 'cert'), key: readPem(key || cert, 'key')};
-  if (cert && !pem.key?.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
-  return ca || cert ? createSecureContext(pem) : undefined;
+/**
+ * Returns the first word of UTF-8, or of UTF-16 with a byte-order mark.
+ * @param {Buffer} bytes
+ */
+function parseToken(bytes) {
+  const encoding = {fffe: 'utf-16le', feff: 'utf-16be'}[bytes.toString('hex', 0, 2)] ?? 'utf-8';
+  const [word] = new TextDecoder(encoding).decode(bytes).trim().split(/\s/, 1);
+  if (!/^[0-9a-f]{64}$/i.test(word)) throw wrongType('the first word in tokenFile', 'a token of 64 hexadecimal digits');
+  return word;
+}
+
+/**
+ * OpenSSL would silently ignore the incomplete end of a file that is being written.
+ * @param {Buffer} bytes @param {string} option
+ */
+function checkPem(bytes, option) {
+  const text = bytes.toString(), parts = text.split(/-----END [^-]+-----/), tail = parts.pop() ?? '';
+  if (parts.length === 0 || /^-/m.test(tail)) throw wrongType(option, 'a complete PEM file');
+  return text;
+}
+
+/** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} option */
+function pemReader(source, option) {
+  if (!source) return () => undefined;
+  const bytes = toBytes(source, option);
+  const read = bytes.includes('-----BEGIN ') ? () => bytes : fileReader(bytes.toString(), option);
+  return () => checkPem(read(), option);
+}
+
+/** @param {{ca?: string, cert?: string, key?: string}} pem */
+function secureContextOf({ca, cert, key = cert}) {
+  if (!key) return ca ? createSecureContext({ca}) : undefined;
+  if (!cert) throw new TypeError('the option key needs the option cert');
+  if (!key.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
+  // OpenSSL compares the two only if they use the same algorithm.
+  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) throw wrongType('key', 'the key of cert');
+  return createSecureContext({ca, cert, key});
+}
+
+/** The options ca, cert and key of a client. */
+class Certificates {
+  #read;
+  #pem;
+  #context;
+  #lastWarning = '';
+
+  /** @param {ClientOptions} options */
+  constructor({ca, cert, key}) {
+    const readCa = pemReader(ca, 'ca'), readCert = pemReader(cert, 'cert'), readKey = pemReader(key, 'key');
+    this.#read = () => ({ca: readCa(), cert: readCert(), key: readKey()});
+    this.#pem = this.#read();
+    this.#context = secureContextOf(this.#pem);
+  }
+
+  /** Rereads the files. While they are unusable, as during a renewal, the last context remains. */
+  currentContext() {
+    try {
+      const pem = this.#read();
+      if (!isDeepStrictEqual(pem, this.#pem)) this.#context = secureContextOf(pem);
+      this.#pem = pem;
+      this.#lastWarning = '';
+    } catch (error) {
+      const warning = `raftd: ${Object(error).message}; keeping the previous certificates`;
+      if (warning !== this.#lastWarning) console.warn(warning);
+      this.#lastWarning = warning;
+    }
+    return this.#context;
+  }
 }
 
 // ---- connections ----
@@ -422,15 +487,22 @@ function onSilence(socket, ms, action) {
 
 /** The connections to one address. Idle ones do not keep the program alive. */
 class Pool {
-  /** @param {string} origin @param {SecureContext | undefined} secureContext */
-  constructor(origin, secureContext) {
+  /** @param {string} origin @param {Certificates} certificates */
+  constructor(origin, certificates) {
     const {protocol, hostname, port} = urlToHttpOptions(new URL(origin));
     this.transport = protocol === 'https:' ? https : http;
     this.address = {hostname, port};
     this.agent = new this.transport.Agent({
       keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS, scheduling: 'lifo',
-      lookup, autoSelectFamily: true, secureContext, maxCachedSessions: 0,
+      lookup, autoSelectFamily: true, maxCachedSessions: 0,
     });
+    if (this.agent instanceof https.Agent) {
+      const connect = this.agent.createConnection.bind(this.agent);
+      this.agent.createConnection = options => {
+        const secured = {...options, secureContext: certificates.currentContext()};
+        return connect(secured);
+      };
+    }
     /** @type {WeakMap<Socket, number>} */
     this.idleSince = new WeakMap();
     this.agent.on('free', socket => this.idleSince.set(socket, performance.now()));
@@ -582,11 +654,12 @@ async function checkStatus(response) {
   if ([408, 429, 503].includes(status)) throw isFromRaftd ? new NotApplied(message) : new ProxyRefusal(message);
   if ([500, 502, 504].includes(status)) throw new UnknownOutcome(message);
   if (status >= 500 && !isFromRaftd) throw new UnknownOutcome(message);
-  throw new Rejected(message);
+  const cause = response.headers['raftd-cause'];
+  throw new Rejected(message, cause ? {cause} : {});
 }
 
-/** @param {unknown} error */
-const isForbidden = error => error instanceof Rejected && error.message.startsWith('403');
+/** @param {number} status @param {unknown} error */
+const isRejectedWith = (status, error) => error instanceof Rejected && error.message.startsWith(String(status));
 
 // ---- encoding ----
 
@@ -620,21 +693,20 @@ function encodeKey(key) {
 
 /** @param {Step} step */
 function lineOf(step) {
-  const {key, value, etag, ttl, ...others} = toObject(step, 'a step');
-  if (typeof (others.delete || false) !== 'boolean') throw wrongType('delete', 'true or false', others.delete);
+  const {key, value, etag, ttl, delete: deletes = false, ...others} = checkObject(step, 'a step');
   return JSON.stringify({
-    ...others,
-    delete: others.delete || undefined,
+    ...others, // the member rejects a misspelt name
+    delete: checkBoolean(deletes, 'delete') || undefined,
     key: encodeKey(key),
     value_base64: value === undefined ? undefined : toBytes(value).toString('base64'),
-    etag: etag === undefined ? undefined : toInteger(etag, 'etag'),
-    ttl: toTtl(ttl),
+    etag: etag === undefined ? undefined : checkInteger(etag, 'etag'),
+    ttl: ttl === undefined ? undefined : checkTtl(ttl),
   });
 }
 
 /** @param {Step[]} steps */
 function linesOf(steps) {
-  if (!Array.isArray(steps)) throw wrongType('the steps', 'an array', steps);
+  if (!Array.isArray(steps)) throw wrongType('the steps', 'an array');
   return steps.map(lineOf).join('\n');
 }
 
@@ -660,53 +732,41 @@ function valueOf(line) {
 /** @param {{key: string, etag: number}} line */
 const entryOf = line => new Entry(keyOf(line), valueOf(Object(line)), line.etag);
 
-/** @typedef {{text: string, etag: number, ttl?: number}} Counter */
+/**
+ * Returns the error to report for an increment.
+ * @param {string} key @param {unknown} error
+ */
+function incrementError(key, error) {
+  if (!(error instanceof Rejected)) return error;
+  if (error.cause === 'not_a_number') return new RangeError(`${key} is not a 64-bit integer`);
+  if (error.cause === 'overflow') return new RangeError(`${key} would not fit in 64 bits`);
+  const needsUpgrade = error.cause === 'old_format' || /^400 .*unknown parameter "increment"/.test(error.message);
+  return needsUpgrade ? new Rejected(`${error.message}; upgrade all servers to 0.10.0 or later`) : error;
+}
 
-/** A call of Client.increment that waits for its number. */
-class Increment {
-  /** @param {number} by @param {number | undefined} ttl @param {number} deadline */
-  constructor(by, ttl, deadline) {
-    this.by = by;
-    this.ttl = ttl;
-    this.deadline = deadline;
-    /** @type {PromiseWithResolvers<number>} */
-    this.result = Promise.withResolvers();
-  }
-
-  /** @param {number | Error} result */
-  settle(result) {
-    if (typeof result === 'number') this.result.resolve(result);
-    else this.result.reject(result);
-  }
-
-  /**
-   * Returns whether the call can be retried after the error, and otherwise rejects it.
-   * @param {Error} error
-   */
-  survives(error) {
-    const isTemporary = error instanceof NotApplied && !(error instanceof Untrusted);
-    if (isTemporary && performance.now() < this.deadline) return true;
-    this.settle(error);
-    return false;
-  }
+/** @param {string} key @param {string} body the response to an increment */
+function countOf(key, body) {
+  if (!/^-?\d+\n$/.test(body)) throw new UnknownOutcome(`the response to the increment of ${key} is not a number`);
+  const count = Number(body);
+  if (Number.isSafeInteger(count)) return count;
+  throw new RangeError(`the increment was applied, and ${key} is now ${body.trim()}, which is not a safe integer`);
 }
 
 /**
- * Exponential back-off with jitter, in units of one attempt. It starts again after five conflicts,
- * because the client that has waited longest would otherwise have the fewest chances.
- * @param {number} conflicts @param {number} attemptMs
- */
-const conflictPauseMs = (conflicts, attemptMs) => Math.random() * Math.min(1000, attemptMs * 2 ** (1 + conflicts % 5));
-
-/**
- * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file.
+ * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file. Files are reread for
+ * each new connection.
  * @typedef {object} ClientOptions
  * @property {number | undefined} [timeout] a call retries for this many seconds, but only if that is safe
- * @property {boolean | undefined} [retryProxyErrors] false: do not repeat a write after a proxy's own 408, 429 or 503
+ * @property {boolean | undefined} [retryProxyErrors] repeat a write after a proxy's own 408, 429 or 503,
+ *   although it may then be applied twice; an increment is never repeated
+ * @property {string | undefined} [tokenFile] a file that begins with the token; it is reread after a 401
  * @property {string | Uint8Array | undefined} [ca] replaces the CAs that Node.js trusts
  * @property {string | Uint8Array | undefined} [cert] the client certificate
  * @property {string | Uint8Array | undefined} [key] its private key, unless `cert` contains it
  */
+
+/** @type {(client: Client, path: string, body: Uint8Array) => Promise<{etag: string}>} */
+let putWithRetries;
 
 /** Any number of concurrent tasks can share a client. */
 export class Client {
@@ -714,28 +774,50 @@ export class Client {
   #leader = '';
   /** A leader for which the followers must forward. */
   #unreachable = '';
-  #secureContext;
+  #certificates;
+  #readTokenFile;
+  /** @type {Record<string, string>} */
+  #headers = {};
   /** @type {Map<string, Pool>} by origin */
   #pools = new Map();
   #slots = new Slots(MAX_CALLS);
   /** @type {Map<string, {error: unknown, time: number}>} the last one of each member */
   #failures = new Map();
-  /** @type {Map<string, Increment[]>} by key: the calls for the next swap */
-  #increments = new Map();
+
+  static {
+    // A subclass may rename the keys of Client.put, which the renewals would then not find.
+    putWithRetries = (client, path, body) => client.#retry('PUT', path, {body});
+  }
 
   /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
   constructor(members, token, options = {}) {
-    const {timeout = 30, retryProxyErrors = true, ...certificates} = toObject(options);
-    if (!Array.isArray(members) || members.length === 0 || !members.every(url => /^https?:\/\//i.test(url)))
-      throw new TypeError('members must be an array of URLs such as https://alpha:4001');
-    if (token && typeof token !== 'string') throw new TypeError('the token must be a string');
-    if (token) http.validateHeaderValue('Authorization', token.trim());
-    this.members = members.map(url => new URL(url).origin);
-    /** @type {Record<string, string>} */
-    this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
-    this.timeout = toTimeout(timeout);
-    this.retryProxyErrors = Boolean(retryProxyErrors);
-    this.#secureContext = secureContextOf(certificates);
+    const {timeout = 30, retryProxyErrors = false, tokenFile} = checkObject(options);
+    if (!Array.isArray(members) || members.length === 0) throw wrongType('the members', 'an array of URLs');
+    if (token && tokenFile) throw new TypeError('pass either a token or the option tokenFile');
+    this.members = members.map(originOf);
+    this.timeout = checkNumber(timeout, 'timeout');
+    this.retryProxyErrors = checkBoolean(retryProxyErrors, 'retryProxyErrors');
+    this.#certificates = new Certificates(options);
+    if (tokenFile) {
+      this.#readTokenFile = fileReader(checkString(tokenFile, 'tokenFile'), 'tokenFile');
+      token = parseToken(this.#readTokenFile());
+    }
+    if (token) this.#useToken(checkString(token, 'the token').trim());
+  }
+
+  /** Sent with each request. As an accessor, it does not show the token when the client is printed. */
+  get headers() {
+    return this.#headers;
+  }
+
+  set headers(headers) {
+    this.#headers = headers;
+  }
+
+  /** @param {string} token */
+  #useToken(token) {
+    http.validateHeaderValue('Authorization', token);
+    this.headers.Authorization = `Bearer ${token}`;
   }
 
   /**
@@ -764,9 +846,9 @@ export class Client {
    * @param {string} prefix @param {{after?: string | undefined, limit?: number | undefined}} options
    */
   async list(prefix = '', options = {}) {
-    const {after, limit} = toObject(options);
-    const query = new URLSearchParams({prefix: toText(prefix, 'the prefix'), after: toText(after ?? '', 'after')});
-    if (limit !== undefined) query.set('limit', String(toInteger(limit, 'limit')));
+    const {after = '', limit} = checkObject(options);
+    const query = new URLSearchParams({prefix: checkString(prefix, 'the prefix'), after: checkString(after, 'after')});
+    if (limit !== undefined) query.set('limit', String(checkInteger(limit, 'limit')));
     return parseListing(await this.#retry('GET', `/db/?${query}`, LISTING)).map(entryOf);
   }
 
@@ -775,7 +857,7 @@ export class Client {
    * @param {string} key @param {string | Uint8Array} value @param {{etag?: number, ttl?: number}} options
    */
   async put(key, value, options = {}) {
-    return this.transaction([{...toObject(options), key, value: toBytes(value)}]);
+    return this.transaction([{...checkObject(options), key, value: toBytes(value)}]);
   }
 
   /**
@@ -783,8 +865,8 @@ export class Client {
    * @param {string} key @param {{etag?: number | undefined}} options
    */
   async delete(key, options = {}) {
-    const {etag} = toObject(options);
-    const headers = etag === undefined ? undefined : {'If-Match': `"${toInteger(etag, 'etag')}"`};
+    const {etag} = checkObject(options);
+    const headers = etag === undefined ? undefined : {'If-Match': `"${checkInteger(etag, 'etag')}"`};
     return (await this.#retry('DELETE', `/db/${encodeKey(key)}`, {headers})).status === 204;
   }
 
@@ -796,211 +878,43 @@ export class Client {
     return JSON.parse(bodyOf(await this.#retry('POST', '/txn', {body: linesOf(steps)}))).revision;
   }
 
-  // ---- counters ----
-
   /**
-   * Adds to a decimal counter exactly once, and returns its new value. A missing key is 0.
-   * A counter keeps its remaining TTL, rounded up to a second. If it has none, it gets `ttl`.
+   * Adds to a decimal counter, and returns its new value. A missing key is 0, and gets `ttl`.
+   * An existing key keeps its deadline. A result that is not a safe integer is stored, but reported
+   * as a RangeError.
    * @param {string} key @param {number} by @param {{ttl?: number}} options
    */
   async increment(key, by = 1, options = {}) {
-    encodeKey(key);
-    const amount = toInteger(typeof by === 'boolean' ? Number(by) : by, 'the increment', Number.MIN_SAFE_INTEGER);
-    const call = new Increment(amount, toTtl(toObject(options).ttl), this.#newDeadline());
-    const queue = this.#increments.get(key);
-    if (queue) queue.push(call);
-    else this.#serveIncrements(key, [call]);
-    return call.result.promise;
-  }
-
-  /**
-   * Combines the waiting calls in one swap at a time, so that they do not conflict with each other.
-   * @param {string} key @param {Increment[]} queue
-   */
-  async #serveIncrements(key, queue) {
-    this.#increments.set(key, queue);
-    /** @type {Increment[]} */
-    let batch = [];
-    let conflicts = 0;
-    while (batch.length + queue.length > 0) {
-      await nextIteration(); // the rest of a burst arrives
-      batch = batch.concat(queue.splice(0));
-      const start = performance.now();
-      try {
-        const results = await this.#addAll(key, batch);
-        batch.splice(0).forEach((call, i) => call.settle(results[i]));
-        conflicts = 0;
-      } catch (error) {
-        batch = batch.filter(call => call.survives(/** @type {Error} */ (error)));
-        if (batch.length > 0) await sleep(conflictPauseMs(conflicts++, performance.now() - start));
-      }
-    }
-    this.#increments.delete(key);
-  }
-
-  /**
-   * Makes one compare-and-swap, and returns the result of each call.
-   * @param {string} key @param {Increment[]} calls
-   */
-  async #addAll(key, calls) {
-    const [{deadline}] = calls, marker = `${key}.pending-${randomUUID()}`;
-    const counter = await this.#readCounter(key, deadline);
-    if (!/^\s*[-+]?\d+\s*$/.test(counter.text)) throw new RangeError(`${key} is not an integer`);
-    let sum = BigInt(counter.text), {ttl} = counter;
-    const results = calls.map(call => {
-      const next = sum + BigInt(call.by);
-      if (!Number.isSafeInteger(Number(next))) return new RangeError(`${key} would not fit in a number`);
-      sum = next;
-      ttl = ttl ?? call.ttl;
-      return Number(next);
-    });
-    if (results.every(result => result instanceof RangeError)) return results;
-    if (!await this.#swap({key, value: String(sum), etag: counter.etag, ttl}, marker))
-      throw new NotApplied(`other clients keep changing ${key}`);
-    // If this fails, the marker expires.
-    await this.#repeatTransaction([{key: marker, delete: true}]).catch(() => {});
-    return results;
-  }
-
-  /**
-   * Returns whose get and transaction a counter uses. A subclass may rename keys in those. But its
-   * get alone may be a cache or a parser, and its increment would already have renamed the key.
-   * @returns {Client}
-   */
-  #counterMethods() {
-    const own = Client.prototype;
-    return this.transaction !== own.transaction && this.increment === own.increment ? this : own;
-  }
-
-  /**
-   * An overriding transaction may edit the steps that it is given.
-   * @param {Step[]} steps
-   */
-  #counterTransaction(steps) {
-    return this.#counterMethods().transaction.call(this, steps.map(step => ({...step})));
-  }
-
-  /** @param {string} key @param {number} deadline @returns {Promise<Counter>} */
-  async #readCounter(key, deadline) {
-    const missing = {text: '0', etag: 0}, {get} = this.#counterMethods();
+    const {ttl} = checkObject(options);
+    let path = `/db/${encodeKey(key)}?increment=${checkInteger(by, 'the increment', Number.MIN_SAFE_INTEGER)}`;
+    if (ttl !== undefined) path += `&ttl=${checkTtl(ttl)}`;
     try {
-      if (get === Client.prototype.get) return await this.#listCounter(key, deadline) ?? missing;
+      return countOf(key, bodyOf(await this.#retry('POST', path, {}, {retryProxyErrors: false})));
     } catch (error) {
-      if (!isForbidden(error)) throw error; // the user's permission may be for this key only
-    }
-    const entry = await get.call(this, key);
-    return entry ? this.#addTtl(entry, deadline) : missing;
-  }
-
-  /**
-   * Unlike a plain read, a listing shows whether the key expires, which usually saves a request.
-   * @param {string} key @param {number} deadline @returns {Promise<Counter | null>}
-   */
-  async #listCounter(key, deadline) {
-    const [line] = parseListing(await this.#retry('GET', `/db/?prefix=${encodeKey(key)}&limit=1`, LISTING, {deadline}));
-    if (!line || keyOf(line) !== key) return null;
-    return line.ttl || line.lease_ttl ? this.#addTtl(entryOf(line), deadline) : entryOf(line);
-  }
-
-  /**
-   * With another ETag, the TTL is that of a later value, and the swap will fail, or a subclass has
-   * renamed the entry.
-   * @param {Entry} entry @param {number} deadline @returns {Promise<Counter>}
-   */
-  async #addTtl(entry, deadline) {
-    let got;
-    try {
-      if (entry.key) got = await this.#retry('GET', `/ttl/${encodeKey(entry.key)}`, {}, {deadline});
-    } catch (error) {
-      if (!isForbidden(error)) throw error;
-    }
-    if (!got || got.status === 404) return entry;
-    const {etag, left_ms: leftMs} = JSON.parse(bodyOf(got));
-    if (leftMs === null || etag !== entry.etag) return entry;
-    return {text: entry.text, etag, ttl: Math.max(1, Math.ceil(leftMs / 1000))};
-  }
-
-  /**
-   * Returns whether the conditional step was applied. The marker tells if a response is lost.
-   * @param {Step} step @param {string} marker
-   */
-  async #swap(step, marker) {
-    const steps = [step, {key: marker, value: '', etag: 0, ttl: MARKER_SECONDS}];
-    const expiry = performance.now() + 1000 * MARKER_SECONDS;
-    try {
-      await this.#counterTransaction(steps);
-      return true;
-    } catch (error) {
-      if (error instanceof Conflict) return false;
-      if (!(error instanceof UnknownOutcome)) throw error;
-      await backOff(error);
-    }
-    try {
-      // Once a repetition has a response, the first attempt can no longer be applied.
-      await this.#repeatTransaction(steps).catch(error => {
-        if (!(error instanceof Conflict)) throw error;
-      });
-      const isApplied = Boolean(await this.#counterMethods().get.call(this, marker));
-      if (performance.now() < expiry) return isApplied;
-    } catch (error) {
-      throw new UnknownOutcome(String(error));
-    }
-    throw new UnknownOutcome(`${marker} may have expired`);
-  }
-
-  /**
-   * Retries after an unknown outcome, too.
-   * @param {Step[]} steps
-   */
-  async #repeatTransaction(steps) {
-    const deadline = this.#newDeadline();
-    for (;;) {
-      try {
-        return await this.#counterTransaction(steps);
-      } catch (error) {
-        if (!(error instanceof UnknownOutcome) || performance.now() >= deadline) throw error;
-        await backOff(error);
-      }
+      throw incrementError(key, error);
     }
   }
 
   // ---- requests ----
 
-  #newDeadline() {
-    return performance.now() + 1000 * this.timeout;
-  }
-
-  /** @param {string} method @param {string} path @param {Options} options */
-  async #retry(method, path, options, {deadline = this.#newDeadline()} = {}) {
-    /** @type {Error[]} repeated attempts that may have been applied */
-    const doubts = [];
-    try {
-      return await this.#attemptUntilAnswered(() => this.request(method, path, options), {deadline, doubts});
-    } catch (error) {
-      // A conflict, too, may be due to such an attempt.
-      throw error instanceof UnknownOutcome ? error : doubts[0] ?? error;
-    }
-  }
-
   /**
-   * @param {() => ReturnType<Client['request']>} attempt
-   * @param {{deadline: number, doubts: Error[]}} rules
+   * Repeats a request that has changed nothing, until the client's timeout.
+   * @param {string} method @param {string} path @param {Options} options
    */
-  async #attemptUntilAnswered(attempt, {deadline, doubts}) {
-    const start = performance.now();
+  async #retry(method, path, options, {retryProxyErrors = this.retryProxyErrors} = {}) {
+    const start = performance.now(), deadline = start + 1000 * this.timeout;
+    let doubt; // an attempt that may have been applied, and have caused a later conflict
     for (;;) {
-      await this.#awaitTurn(deadline);
       try {
-        const got = await attempt().finally(() => this.#slots.release());
+        await this.#awaitTurn(deadline);
+        const got = await this.request(method, path, options).finally(() => this.#slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
-        if (!(error instanceof NotApplied)) {
-          if (!(error instanceof ProxyRefusal && this.retryProxyErrors)) throw error;
-          doubts.push(error);
-        }
-        if (performance.now() >= deadline) throw error;
-        this.#checkTrust(start);
+        if (error instanceof ProxyRefusal && retryProxyErrors) doubt ??= error;
+        else if (!(error instanceof NotApplied)) throw doubt ?? error;
+        const final = performance.now() >= deadline ? error : this.#trustError(start);
+        if (final) throw doubt ?? final;
         await backOff(error);
       }
     }
@@ -1017,10 +931,10 @@ export class Client {
   }
 
   /**
-   * Reports a wrong certificate once no member is left to try, because waiting will not help.
+   * Returns the error for a wrong certificate once no member is left to try, because waiting will not help.
    * @param {number} since earlier failures do not count
    */
-  #checkTrust(since) {
+  #trustError(since) {
     let untrusted;
     for (const member of this.members) {
       const failure = this.#failures.get(member);
@@ -1028,7 +942,7 @@ export class Client {
       if (failure.error instanceof Untrusted) untrusted = new Untrusted(`${member}: ${failure.error.message}`);
       else if (!(failure.error instanceof Unreachable)) return;
     }
-    if (untrusted) throw untrusted;
+    return untrusted;
   }
 
   /**
@@ -1041,11 +955,45 @@ export class Client {
 
   /** @param {string} origin */
   #poolOf(origin) {
-    return this.#pools.getOrInsertComputed(origin, () => new Pool(origin, this.#secureContext));
+    return this.#pools.getOrInsertComputed(origin, () => new Pool(origin, this.#certificates));
+  }
+
+  /**
+   * Waits for a token file that is being replaced.
+   * @param {() => Buffer} read @param {AbortSignal | undefined} signal
+   */
+  async #reloadToken(read, signal) {
+    const deadline = performance.now() + Math.min(TOKEN_WAIT_MS, 1000 * this.timeout);
+    for (;;) {
+      try {
+        return this.#useToken(parseToken(read()));
+      } catch (error) {
+        if (performance.now() >= deadline) throw new Rejected(`401 the token was rejected; ${Object(error).message}`);
+      }
+      await sleep(TOKEN_POLL_MS, signal);
+      throwIfCancelled(signal);
+    }
+  }
+
+  /**
+   * Repeats the request if its token is rejected and the token file has another one.
+   * @param {string} member @param {string} method @param {string} path @param {Options} options
+   */
+  async #open(member, method, path, options) {
+    for (;;) {
+      const sent = this.headers.Authorization;
+      try {
+        return await this.#followRedirects(member, method, path, options);
+      } catch (error) {
+        if (!this.#readTokenFile || !isRejectedWith(401, error)) throw error;
+        await this.#reloadToken(this.#readTokenFile, options.signal);
+        if (this.headers.Authorization === sent) throw error;
+      }
+    }
   }
 
   /** @param {string} member @param {string} method @param {string} path @param {Options} options */
-  async #open(member, method, path, options) {
+  async #followRedirects(member, method, path, options) {
     const headers = {...this.headers, ...options.headers};
     let origin = method === 'GET' ? member : this.#leader || member;
     for (let i = 0; i < 5; i++) {
@@ -1091,11 +1039,11 @@ export class Client {
    * @returns {Promise<{status: number, etag: string, body: string, bytes: Uint8Array}>}
    */
   async request(method, path, options = {}) {
-    if (typeof method !== 'string' || !/^[a-z]+$/i.test(method)) throw wrongType('the method', 'a word', method);
-    if (typeof path !== 'string') throw wrongType('the path', 'a string', path);
+    if (!/^[a-z]+$/i.test(checkString(method, 'the method'))) throw wrongType('the method', 'a word');
+    checkString(path, 'the path');
     const [member] = this.members, verb = method.toUpperCase();
     const closing = verb === 'GET' && /[?&](wait|watch)\b/.test(path) ? closingOf(this).signal : null;
-    const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(toObject(options));
+    const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(checkObject(options));
     const signal = closing ? anyOf(prepared.signal, closing) : prepared.signal;
     try {
       const got = await this.#open(member, verb, target, {...prepared, signal});
@@ -1125,8 +1073,8 @@ export class Client {
    * @returns {AsyncGenerator<Update>}
    */
   async* #streamUpdates(prefix, since, signal) {
-    prefix = toText(prefix, 'the prefix');
-    if (since !== null) since = toInteger(since, 'since');
+    checkString(prefix, 'the prefix');
+    if (since !== null) checkInteger(since, 'since');
     for (;;) {
       const [member] = this.members;
       const path = `/db/?watch&prefix=${encodeURIComponent(prefix)}${since === null ? '' : `&since=${since}`}`;
@@ -1183,6 +1131,12 @@ export class Client {
 /** The end of a lock's value. The UUID tells a holder that the key is its own. */
 const OWNER = /(^|\n)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
+/** @param {Buffer} value */
+function lockValueOf(value) {
+  const separator = value.length > 0 ? '\n' : '';
+  return Buffer.concat([value, Buffer.from(separator + randomUUID())]);
+}
+
 /** @param {{status: number, etag: string, bytes: Uint8Array}} got */
 function holderOf(got) {
   if (got.status === 404) return null;
@@ -1229,46 +1183,49 @@ async function* pollHolders(client, key, signal) {
 /** @type {Set<Claim>} the locks that this program holds */
 const heldHere = new Set();
 
-/** A key with a TTL that one call of withLock tries to own: the lock, or a waiter's ticket. */
+/** A key with a TTL that one call tries to own: a lock, a waiter's ticket, or a registration. */
 class Claim {
-  /**
-   * @param {Client} client @param {string} key @param {number} ttl @param {string} owner a UUID
-   * @param {Uint8Array} [value] it precedes the UUID, on a line of its own
-   */
-  constructor(client, key, ttl, owner, value) {
+  /** 0: the key is not known to exist. */
+  etag = 0;
+  /** A write has had an unknown outcome, so the key may exist with another ETag. */
+  isInDoubt = false;
+  heldUntil = 0;
+
+  /** @param {Client} client @param {string} key @param {number} ttl @param {Buffer} body */
+  constructor(client, key, ttl, body) {
     this.client = client;
     this.key = key;
     this.path = `/db/${encodeKey(key)}`;
     this.ttl = ttl;
     this.intervalMs = Math.min(ttl * 1000 / 6, MAX_TIMER_MS);
-    this.owner = owner;
-    this.body = value ? Buffer.concat([value, Buffer.from(`\n${owner}`)]) : owner;
-    this.mayExist = false;
-    this.etag = 0;
-    this.heldUntil = 0;
+    this.body = body;
   }
 
   held() {
     return performance.now() < this.heldUntil;
   }
 
-  /**
-   * Only the value tells who has the key: after a 504, a 412 may be due to our own write.
-   * @param {{body: string}} got
-   */
-  isMine(got) {
-    return got.body.endsWith(this.owner);
+  /** Returns heldUntil for a request that is sent now. A tenth of the TTL is left for the work to stop. */
+  nextLimit() {
+    return performance.now() + 0.9 * this.ttl * 1000;
   }
 
-  /** @param {AbortSignal} signal */
+  /**
+   * Only the value tells who has the key: after a 504, a 412 may be due to our own write.
+   * @param {{status: number, bytes: Uint8Array}} got
+   */
+  isMine(got) {
+    return got.status === 200 && this.body.equals(got.bytes);
+  }
+
+  /** @param {AbortSignal} [signal] */
   async create(signal) {
     const options = {headers: {'If-None-Match': '*'}, body: this.body, signal};
     try {
       const got = await this.client.request('PUT', `${this.path}?ttl=${this.ttl}`, options);
-      if (got.status !== 412) this.mayExist = true;
       if (got.status === 201) this.etag = revisionOf(got);
     } catch (error) {
-      if (error instanceof UnknownOutcome) this.mayExist = true;
+      if (error instanceof UnknownOutcome) this.isInDoubt = true;
       throw error;
     }
   }
@@ -1279,35 +1236,67 @@ class Claim {
     return (await this.client.request(method, this.path, {headers, timeoutMs, signal})).status === 204;
   }
 
-  /** @param {AbortSignal} [signal] */
+  /**
+   * Returns the new heldUntil, which is 0 if the key was deleted or replaced.
+   * @param {AbortSignal} [signal]
+   */
   async renew(signal) {
-    // The TTL counts from before the request. A tenth of it is left for the work to stop.
-    const next = performance.now() + 0.9 * this.ttl * 1000;
-    this.heldUntil = await this.ifMine('PATCH', signal) ? next : 0;
-    return this.held();
+    const limit = this.nextLimit();
+    return await this.ifMine('PATCH', signal) ? limit : 0;
   }
 
-  /** Renews the key in the background, and returns a function that releases it. */
-  keepAlive() {
-    const releasing = new AbortController();
-    const run = async () => {
-      while (this.held()) {
-        try {
-          if (releasing.signal.aborted) return await this.ifMine('DELETE');
-          await this.renew();
-          await sleep(this.intervalMs, releasing.signal);
-        } catch (error) {
-          await backOff(error);
-        }
+  /**
+   * Renews the key until the signal, or until it is lost. A late response does not undo a loss,
+   * which the work may have seen.
+   * @param {AbortSignal} stop
+   */
+  async keepRenewing(stop) {
+    const continues = () => this.held() && !stop.aborted;
+    while (continues()) {
+      try {
+        const limit = await this.renew();
+        if (continues()) this.heldUntil = limit;
+        if (continues()) await sleep(this.intervalMs, stop);
+      } catch (error) {
+        if (error instanceof Unavailable) await backOff(error);
+        else this.giveUp(error);
       }
-    };
-    const running = run().catch(error => console.error(`raftd: ${error.message}`)).finally(() => {
+    }
+  }
+
+  /** @param {unknown} error one that no caller awaits */
+  giveUp(error) {
+    console.error(`raftd: ${this.key}: ${Object(error).message}`);
+    this.heldUntil = 0;
+  }
+
+  /** Renews a lock in the background. Returns a function that releases it, and tells whether it was lost. */
+  keepLocked() {
+    const stop = new AbortController(), renewals = this.keepRenewing(stop.signal);
+    return async () => {
+      const hasLapsed = !this.held();
+      stop.abort();
+      await renewals;
+      const wasTaken = await this.unlock();
       this.heldUntil = 0;
-    });
-    return () => {
-      releasing.abort();
-      return running;
+      return {isLost: hasLapsed || wasTaken};
     };
+  }
+
+  /** Deletes a held key. Returns true if another client had already deleted or replaced it. */
+  async unlock() {
+    let mayBeDeleted = false;
+    while (this.held()) {
+      try {
+        if (await this.ifMine('DELETE')) return false;
+        return !mayBeDeleted && this.held(); // otherwise it may have expired after the work
+      } catch (error) {
+        if (error instanceof UnknownOutcome) mayBeDeleted = true;
+        if (error instanceof Unavailable) await backOff(error);
+        else this.giveUp(error);
+      }
+    }
+    return false;
   }
 
   /** @param {number} etag */
@@ -1326,10 +1315,11 @@ class Claim {
   /** Deletes the key if it is ours. If no member can do so, the key expires instead. */
   async abandon() {
     const deadline = performance.now() + CLEAN_UP_MS;
-    for (let attempts = 1; this.mayExist; attempts++) {
+    for (let attempts = 1; this.etag !== 0 || this.isInDoubt; attempts++) {
       try {
         await this.delete();
-        this.mayExist = false;
+        this.etag = 0;
+        this.isInDoubt = false;
       } catch (error) {
         if (!(error instanceof Unavailable)) return;
         if (attempts <= this.client.members.length) continue;
@@ -1350,7 +1340,7 @@ class Waiter {
     this.deadline = performance.now() + 1000 * timeout;
     this.prefix = `${lock.key}.waiting-`;
     const id = randomBytes(8).toString('hex');
-    this.ticket = fair ? new Claim(lock.client, this.prefix + id, lock.ttl, lock.owner) : null;
+    this.ticket = fair ? new Claim(lock.client, this.prefix + id, lock.ttl, Buffer.from(randomUUID())) : null;
     this.warnsOfNesting = timeout === Infinity;
   }
 
@@ -1363,7 +1353,7 @@ class Waiter {
     try {
       for (;;) {
         await this.acquire();
-        const release = this.lock.keepAlive();
+        const release = this.lock.keepLocked();
         await this.ticket?.abandon(); // this can take long enough to lose the lock
         if (this.lock.held() && !this.signal.aborted) return release;
         await release();
@@ -1421,7 +1411,7 @@ class Waiter {
         .filter(({key}) => /^[0-9a-f]{16}$/.test(key.slice(this.prefix.length)))
         .sort((a, b) => a.etag - b.etag);
     } catch (error) {
-      if (!isForbidden(error)) throw error;
+      if (!isRejectedWith(403, error)) throw error;
       throw new Rejected(`403: a fair lock needs the permission write:${this.lock.key}`);
     }
   }
@@ -1438,7 +1428,7 @@ class Waiter {
     }
     if (got.status !== 200) return;
     lock.etag = revisionOf(got);
-    await lock.renew(signal);
+    lock.heldUntil = await lock.renew(signal);
   }
 
   /**
@@ -1448,7 +1438,7 @@ class Waiter {
   async waitForChange(path, etag) {
     while (!this.isLate()) {
       throwIfCancelled(this.signal);
-      if (this.ticket && !await this.ticket.renew(this.signal)) return null;
+      if (this.ticket && await this.ticket.renew(this.signal) === 0) return null;
       const limitMs = Math.min(POLL_MS, this.ticket?.intervalMs ?? POLL_MS, this.deadline - performance.now());
       const waitMs = Math.max(1, Math.ceil(limitMs));
       const got = await longPoll(this.client, path, {etag, waitMs, signal: this.signal});
@@ -1478,6 +1468,7 @@ class Waiter {
 /**
  * Holds the lock while `work` runs, which must check held() before each step. `fence` is the
  * fencing token, which increases with each holder. The lock is not reentrant.
+ * If the lock was lost during the work, it throws LockLost, unless the work has thrown an error.
  * The promise's cancel() ends the wait with Cancelled. Nothing cancels work that has begun.
  * @template T @param {Client} client @param {string} key @param {number} ttl in seconds
  * @param {(lock: {key: string, fence: number, held: () => boolean}) => Promise<T>} work
@@ -1486,20 +1477,83 @@ class Waiter {
 export function withLock(client, key, ttl, work, options = {}) {
   const handle = new AbortController();
   async function run() {
-    const {timeout = Infinity, fair = false, value, signal} = toObject(options);
-    if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
-    if (typeof (fair || false) !== 'boolean') throw wrongType('fair', 'true or false', fair);
-    const bytes = value ? toBytes(value) : undefined;
-    const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID(), bytes);
-    const cancellation = anyOf(handle.signal, toSignal(signal), closingOf(client).signal);
-    const release = await new Waiter(lock, {timeout: toTimeout(timeout), fair, signal: cancellation}).hold();
+    const {timeout = Infinity, fair = false, value = '', signal} = checkObject(options);
+    if (typeof work !== 'function') throw wrongType('the work', 'a function');
+    checkBoolean(fair, 'fair');
+    const lock = new Claim(client, key, checkNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), lockValueOf(toBytes(value)));
+    const cancellation = anyOf(handle.signal, checkSignal(signal), closingOf(client).signal);
+    const waiter = new Waiter(lock, {timeout: checkNumber(timeout, 'timeout'), fair, signal: cancellation});
+    const release = await waiter.hold();
+    let result, isLost;
     heldHere.add(lock);
     try {
-      return await work({key, fence: lock.etag, held: () => lock.held()});
+      result = await work({key, fence: lock.etag, held: () => lock.held()});
     } finally {
       heldHere.delete(lock);
-      await release();
+      ({isLost} = await release());
     }
+    if (isLost) throw new LockLost(`the lock ${key} was lost during the work`);
+    return result;
   }
   return Object.assign(run(), {cancel: () => cancelCall(handle)});
+}
+
+// ---- registrations ----
+
+/** The key of withKeepAlive. Its ETag tells whose it is, because another client may put the same value. */
+class Registration extends Claim {
+  /** @param {{status: number, bytes: Uint8Array}} got */
+  isMine(got) {
+    return this.isInDoubt && super.isMine(got);
+  }
+
+  /** Replaces any existing key, such as that of the program's previous run. */
+  async register() {
+    const limit = this.nextLimit();
+    this.etag = revisionOf(await putWithRetries(this.client, `${this.path}?ttl=${this.ttl}`, this.body));
+    this.heldUntil = limit;
+  }
+
+  /** Creates the key if it is missing, and holds it again if it is then ours. */
+  async restore() {
+    await this.create();
+    if (this.isInDoubt) {
+      const got = await this.client.request('GET', this.path);
+      if (this.isMine(got)) this.etag = revisionOf(got);
+      this.isInDoubt = false;
+    }
+    this.heldUntil = await this.renew();
+  }
+
+  /** @param {AbortSignal} stop */
+  async keepRegistered(stop) {
+    for (;;) {
+      await this.keepRenewing(stop);
+      if (stop.aborted) return;
+      await this.restore().catch(error => this.giveUp(error));
+      await sleep(Math.min(this.intervalMs, POLL_MS), stop); // an error that recurs must not cause a busy loop
+    }
+  }
+}
+
+/**
+ * Puts the key with a TTL, renews it while `work` runs, and then deletes it unless another client
+ * has replaced it. A key that has vanished is created again; until then, held() returns false.
+ * @template T @param {Client} client @param {string} key @param {string | Uint8Array} value
+ * @param {number} ttl in seconds
+ * @param {(registration: {key: string, held: () => boolean}) => Promise<T>} work @returns {Promise<T>}
+ */
+export async function withKeepAlive(client, key, value, ttl, work) {
+  if (typeof work !== 'function') throw wrongType('the work', 'a function');
+  const registration = new Registration(client, key, checkTtl(ttl), toBytes(value));
+  await registration.register();
+  const stop = new AbortController(), renewals = registration.keepRegistered(stop.signal);
+  try {
+    return await work({key, held: () => registration.held()});
+  } finally {
+    stop.abort();
+    await renewals;
+    registration.heldUntil = 0;
+    await registration.abandon();
+  }
 }
