@@ -431,9 +431,9 @@ def certificates_are_reloaded():
     cert.write_bytes(writer)
     assert renewed.put("py/renewed", "1")
 
-    for damage in (lambda: cert.write_bytes(writer[:-200]), lambda: cert.write_bytes(b""), cert.unlink,
-                   lambda: (cert.write_bytes(reader), ca.write_bytes(new_ca[:200]))):
-        damage()
+    for corrupt in (lambda: cert.write_bytes(writer[:-200]), lambda: cert.write_bytes(b""), cert.unlink,
+                    lambda: (cert.write_bytes(reader), ca.write_bytes(new_ca[:200]))):
+        corrupt()
         renewed.close()
         assert renewed.put("py/renewed", "1")
     ca.write_bytes(new_ca)
