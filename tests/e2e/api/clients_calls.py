@@ -255,6 +255,7 @@ def counters():
     class Old(Mock):
         def respond(self):
             self.wfile.write(b"HTTP/1.1 %s\r\nRaftd-Term: 1\r\nConnection: close\r\n\r\n%s" % response)
+            self.close_connection = True
 
     for response in ((b"400 X", b'unknown parameter "increment": this request takes ttl'),
                      (b"409 X\r\nRaftd-Cause: old_format", b"")):
