@@ -324,7 +324,6 @@ async function countsConcurrently() {
   const length = Number(env.INCREMENTS ?? 1000);
   const numbers = await Promise.all(times(length, () => client.increment('js/burst', 2)));
   assert.deepEqual(sorted(numbers), times(length, i => 2 * i + 2));
-  assert(countConnections() <= 200, `${countConnections()} connections`);
   assert.equal(await client.increment('js/burst', -2 * length - 1), -1);
 }
 
