@@ -20,7 +20,7 @@ answers POST 2 '/db/n?increment=1' 400 -L
 gives 2 'the leader cannot increment.*upgrade all members' increment n
 gives 2 'the leader cannot increment' increment absent -ttl 1m
 
-gives 0 '' members lead new
+gives 0 '' members lead new -yes
 eventually "the new member leads" 10 leads "$(port 2)"
 answers POST 2 '/db/n?increment=1' 409
 equals "the cause is the format" old_format "$(header Raftd-Cause)"
