@@ -86,8 +86,9 @@ constexpr uint64_t NODE_LEAD_POLL_MS = 1;
  * (state/split_brain.h). This is the interval at which the member checks for a shutdown request
  * during that wait. */
 constexpr uint64_t NODE_LISTEN_POLL_MS = 10;
-/* Minimum interval at which the main thread checks which conditions hold, in order to record them
- * as events. A condition that holds for less time may not appear in GET /events. */
+/* Minimum interval at which the main thread checks which conditions hold and which followers
+ * respond, in order to record changes as events. A shorter condition or outage may not appear in
+ * GET /events. */
 constexpr uint64_t NODE_CONDITIONS_POLL_MS = 1000;
 
 static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");

@@ -646,7 +646,8 @@ static void note_lack_of_threads(struct shared *s)
         log_error(NO_THREADS);
 }
 
-/* Most conditions are derived from the state on demand, so no code runs when they begin or end. */
+/* Most conditions, and the silence of a follower, are derived from the state on demand. So no code
+ * runs when they begin or end. */
 static void record_conditions(struct node *n)
 {
     struct conditions *all = xmalloc(sizeof *all);
@@ -655,6 +656,7 @@ static void record_conditions(struct node *n)
     service_conditions(n, all);
     s = node_lock(n);
     timeline_record_conditions(s, clock_now_ms(), all);
+    timeline_record_followers(s, clock_now_ms(), n->options.election_ms);
     node_unlock_unchanged(n, &s);
     free(all);
     n->conditions_due_ms = clock_now_ms() + NODE_CONDITIONS_POLL_MS;

@@ -83,6 +83,55 @@ START_TEST(retries_of_a_transfer_are_one_event)
 }
 END_TEST
 
+/* Returns the number of new events. */
+static uint64_t check_followers(void)
+{
+    const uint64_t before = m.s.timeline.total;
+
+    timeline_record_followers(&m.s, m.now, ELECTION_MS);
+    return m.s.timeline.total - before;
+}
+
+START_TEST(an_outage_is_one_loss_and_one_return)
+{
+    member_open(&m, 1, 3, CLOSED_PORT);
+    make_leader(&m);
+    assert_newest("elected", "start");
+    ck_assert_uint_eq(check_followers(), 0); /* no follower has had time to respond */
+
+    for (unsigned outage = 0; outage < 2; outage++) {
+        keep_quorum();
+        ck_assert_uint_eq(check_followers(), 1);
+        assert_newest("follower_lost", NULL);
+        keep_quorum();
+        ck_assert_uint_eq(check_followers(), 0);
+        deliver_ack(&m, 3, status_of(&m).durable);
+        ck_assert_uint_eq(check_followers(), 1);
+        assert_newest("follower_regained", NULL);
+        ck_assert_uint_eq(check_followers(), 0);
+    }
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(an_outage_ends_with_the_term)
+{
+    lead_with_entries(&m, 1);
+    keep_quorum();
+    ck_assert_uint_eq(check_followers(), 1);
+    deliver_append(&m, 2, status_of(&m).term + 1, (struct raft_pos){1, 1}, 1, NULL, 0);
+    run_all(&m);
+    m.now += ELECTION_MS;
+    ck_assert_uint_eq(check_followers(), 0);
+
+    make_leader(&m);
+    keep_quorum();
+    deliver_ack(&m, 3, status_of(&m).durable);
+    ck_assert_uint_eq(check_followers(), 0); /* member 3 may have returned long ago */
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(a_flapping_condition_displaces_only_conditions)
 {
     const unsigned added = 10 * TIMELINE_EVENTS_KEPT;
@@ -127,5 +176,5 @@ START_TEST(a_flapping_link_displaces_no_election)
 END_TEST
 
 TEST_MAIN("timeline", a_hung_disk_is_the_cause, a_closed_connection_is_not_the_cause_after_a_heartbeat,
-          retries_of_a_transfer_are_one_event, a_flapping_condition_displaces_only_conditions,
-          a_flapping_link_displaces_no_election)
+          retries_of_a_transfer_are_one_event, an_outage_is_one_loss_and_one_return, an_outage_ends_with_the_term,
+          a_flapping_condition_displaces_only_conditions, a_flapping_link_displaces_no_election)

@@ -62,6 +62,9 @@ struct peer {
     /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */
     raft_time transfer_began_at;
     raft_term transfer_term; /* in which that transfer began */
+    /* The term in which this leader recorded the loss of the peer, or 0 after its return
+     * (timeline.h). */
+    raft_term lost_term;
     /* True if the seeker task (join/seeker.c) has found `address` by querying the servers in -join
      * or -cluster. The flag is cleared when the peer does not respond at that address. */
     bool found;

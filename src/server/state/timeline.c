@@ -32,7 +32,7 @@ static const struct {
 
 /* ---- the list ---- */
 
-/* GROUP_CONTACT: this member has lost its leader, or has found the same leader again. */
+/* GROUP_CONTACT: this member has lost its leader or a follower, or has found the same one again. */
 enum group { GROUP_LEADERSHIP, GROUP_TRANSFERS, GROUP_CONTACT, GROUP_MEMBERSHIP, GROUP_CONDITIONS, GROUPS };
 
 struct timeline_item {
@@ -222,6 +222,52 @@ void timeline_record_transfer(struct shared *s, raft_time now, enum timeline_cau
     e = add_about(s, now, GROUP_TRANSFERS, "transfer_started", raft_transfer_target(s->raft));
     why_printf(&e->message, "%s began a leadership transfer to %s", s->self.name, e->member);
     append_cause(e, cause);
+}
+
+/* ---- followers ---- */
+
+static void lose_follower(struct shared *s, raft_time now, struct peer *p)
+{
+    struct service_event *e = add_about(s, now, GROUP_CONTACT, "follower_lost", p->id);
+
+    why_printf(&e->message, "leader %s lost contact with %s; no response arrived within the election timeout",
+               s->self.name, e->member);
+    p->lost_term = e->term;
+}
+
+static void regain_follower(struct shared *s, raft_time now, struct peer *p)
+{
+    struct service_event *e = add_about(s, now, GROUP_CONTACT, "follower_regained", p->id);
+
+    why_printf(&e->message, "leader %s regained contact with %s", s->self.name, e->member);
+    p->lost_term = 0;
+}
+
+static void note_follower(struct shared *s, raft_time now, raft_time election_ms, struct peer *p)
+{
+    const bool was_lost = p->lost_term == raft_current_term(s->raft);
+    struct raft_progress progress;
+
+    if (!raft_progress(s->raft, now, p->id, &progress))
+        return;
+    if (now < progress.since + election_ms) /* its first response may still arrive */
+        return;
+    if (!was_lost && !progress.active)
+        lose_follower(s, now, p);
+    if (was_lost && progress.active)
+        regain_follower(s, now, p);
+}
+
+void timeline_record_followers(struct shared *s, raft_time now, raft_time election_ms)
+{
+    const struct members *all = &s->membership.latest;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++) {
+        struct peer *p = peer_slot(s, m->id); /* NULL: this member */
+
+        if (p != NULL && !member_is_expected(m))
+            note_follower(s, now, election_ms, p);
+    }
 }
 
 /* ---- membership ---- */

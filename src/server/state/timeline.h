@@ -1,4 +1,4 @@
-/* timeline.h -- the most recent elections, membership changes and conditions, in memory.
+/* timeline.h -- the most recent elections, outages, membership changes and conditions, in memory.
  *
  * An event states only what this member has observed itself. For example, only the winner of an
  * election records its cause. The console merges the timelines of all members. */
@@ -62,6 +62,8 @@ void timeline_record_core(struct shared *s, raft_time now, const struct raft_eve
 void timeline_record_link_lost(struct shared *s, raft_time now, raft_id peer);
 /* Records that the core has just begun a leadership transfer. */
 void timeline_record_transfer(struct shared *s, raft_time now, enum timeline_cause cause);
+/* Records the followers that this leader has lost or regained since the previous call. */
+void timeline_record_followers(struct shared *s, raft_time now, raft_time election_ms);
 /* Records that the configuration entry `index` has been applied. */
 void timeline_record_config(struct shared *s, raft_time now, const struct members *next, raft_index index);
 /* Records the conditions that have been raised or cleared since the previous call. */

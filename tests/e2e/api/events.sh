@@ -82,6 +82,15 @@ run 2
 reports 2 '^started n2 -;'
 lacks "a restart does not repeat membership changes" 'member_[a-z]* n' events 2
 
+# ---- outages ----
+
+eventually "n1 leads after the restart" 10 lead 1
+kill_own "${pids[3]}"
+wait "${pids[3]}" 2>/dev/null
+reports 1 'follower_lost n3 -;$'
+run 3
+reports 1 'follower_lost n3 -;.*follower_regained n3 -;$'
+
 # ---- membership ----
 
 eventually "n3 leads" 10 lead 3
