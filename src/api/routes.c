@@ -149,7 +149,7 @@ static const struct route raftd_list[] = {
         {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_members_join, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
-    {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
+    {"/user", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_user_get, FOR_USER, .thread = IN_LOOP}}},
     {"/user/sign-out", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_user_sign_out, FOR_USER, .thread = IN_WORKER, .type = FAMILY_USERS,

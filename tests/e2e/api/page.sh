@@ -25,7 +25,7 @@ allows() {
     equals "$2 $3 from ${4:0:40} may be read by '$1'" "$1" "$(header Access-Control-Allow-Origin)"
 }
 member=http://localhost:$(port 2)
-for path in /status /cluster /metrics '/db/?prefix=a' /history/ /history/a; do
+for path in /status /cluster /user /metrics '/db/?prefix=a' /history/ /history/a; do
     allows "$member" GET "$path" "$member"
     allows "$member" OPTIONS "$path" "$member"
 done
