@@ -21,6 +21,13 @@ const commits = (member, index) => s => s.member === member && s.state.commit >=
 const takesOffice = ({before, state}) => state.role === 'leader' && termAt(state, state.commit) === state.term &&
   termAt(before, before.commit) !== state.term;
 
+/** @param {number} failed The terms that have passed without a leader. */
+function failedAttempts(failed) {
+  if (failed === 0) return '';
+  const attempts = failed === 1 ? 'The first attempt has' : `${failed} attempts have`;
+  return `${attempts} failed, which happens when two candidates split the votes. Now `;
+}
+
 /** @param {StoryRun} run */
 async function election(run) {
   const {leader, followers, state} = await run.settle();
@@ -35,7 +42,7 @@ async function election(run) {
   await run.tell(timeout, RULES.preVote, 'A timer expires',
     `@${timeout.member} first asks whether the others would vote for it. This pre-vote changes no term, so a ` +
     'member that has merely lost its own connection cannot disturb a healthy cluster.');
-  const split = term > state.term + 1 ? 'The first attempt failed: two candidates split the votes. Now ' : '';
+  const split = failedAttempts(term - state.term - 1);
   await run.tell(await run.next(sends(winner, 'vote', m => !m.pre && m.term === term)), RULES.candidacy,
     'A new term begins', `${split}@${winner} has a majority of pre-votes. It starts term ${term}, votes for ` +
     'itself, saves both to disk, and requests votes.');

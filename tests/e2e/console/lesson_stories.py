@@ -2,7 +2,7 @@
 import re
 
 from harness import Cluster, browser, click, eventually, fits, has, script, text, visit
-from lesson_harness import assert_true_to_recordings, dev, displayed, open_lesson, with_role
+from lesson_harness import assert_true_to_recordings, dev, displayed, in_page, open_lesson, with_role
 
 members = Cluster()
 
@@ -44,6 +44,18 @@ def election():
     click("Back")
     await_step(7)
     assert displayed() == scenes[6]
+
+
+def failed_elections_are_counted():
+    """Split votes cannot be provoked, so the story is told that it began four terms earlier."""
+    term = in_page("""const {StoryRun} = await import('/story_run.js'), {STORIES} = await import('/stories.js');
+        const run = new StoryRun(), settled = await run.settle(), term = settled.state.term - 4;
+        run.settle = () => ({...settled, state: {...settled.state, term}});
+        STORIES[0].perform(run).then(() => window.moments = run.moments);
+        return term;""")
+    told = eventually("the story is over", lambda: script("return window.moments?.[3].text"), seconds=60)
+    failed = int(re.search(r"It starts term (\d+)", told)[1]) - term - 1
+    assert failed >= 4 and told.startswith(f"{failed} attempts have failed"), told
 
 
 def write():
@@ -106,3 +118,4 @@ with dev() as address, browser():
     leaving_a_story_repairs_the_cluster()
     assert_true_to_recordings()
     reloading_repairs_the_cluster()
+    failed_elections_are_counted()
