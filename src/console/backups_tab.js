@@ -3,7 +3,7 @@ import {askJson, asFailure} from './api.js';
 import {toast} from './dialog.js';
 import {button, el, emptyState, fill, notice} from './dom.js';
 import {fetchFile, saveFile} from './download.js';
-import {isReached, members, onMembers} from './members.js';
+import {isReached, members, onMembers, responds} from './members.js';
 import {user} from './session.js';
 import {table} from './table.js';
 import {count, day, number, size} from './words.js';
@@ -98,7 +98,8 @@ function backupsIn(sources) {
 /** @type {(member: Member, source: Source | undefined) => HTMLElement} Why no backup of the member is listed. */
 function absenceNote(member, source) {
   const otherWay = [' Use ', el('kbd', '', 'raftctl backup -list'), '.'], failure = source?.failure;
-  if (!isReached(member)) return notice('plain', 'This browser cannot reach the member.', ...otherWay);
+  if (!responds(member)) return notice('plain', 'This browser cannot reach the member.', ...otherWay);
+  if (!isReached(member)) return notice('plain', 'The member has not reported its state.', ...otherWay);
   if (member.status.backups === null)
     return notice('plain', 'Scheduled backups are disabled. To enable them, restart this member with ',
       el('kbd', '', '-backup-dir DIRECTORY'), '. It then writes a backup every hour, or as set by ',

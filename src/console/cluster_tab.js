@@ -3,7 +3,7 @@ import {archiveSection} from './archive.js';
 import {badge, choice, el, factList, fill, icon} from './dom.js';
 import {SPANS, graphs} from './graphs.js';
 import {healthOf, problems, seenByLeader, verdict, versionOf} from './health.js';
-import {cluster, isReached, leader, members, onMembers} from './members.js';
+import {cluster, isReached, leader, members, onMembers, responds} from './members.js';
 import {explainFailure} from './recent.js';
 import {go} from './route.js';
 import {followSamples, gauges, refreshGauges} from './samples.js';
@@ -90,7 +90,7 @@ function totals() {
 
 /** Says which members lack figures, and that this is no fault of theirs. */
 function reachNote() {
-  const beyond = members().filter(m => m.url && !isReached(m) && healthOf(m).tone !== 'bad');
+  const beyond = members().filter(m => m.url && !responds(m) && healthOf(m).tone !== 'bad');
   if (beyond.length === 0 || !members().some(isReached)) return [];
   const cause = cluster.isDirect ?
     'A firewall may be blocking access, or the browser may not trust the certificates.' :

@@ -1,7 +1,7 @@
-// The tab Events: the elections, membership changes and conditions of all members in one timeline.
+// The tab Events: the elections, outages, membership changes and conditions of all members in one timeline.
 import {choice, el, emptyState, fill, notice} from './dom.js';
 import {splitMessage, toneOf} from './health.js';
-import {isReached, leader, majority, members, onMembers, voters} from './members.js';
+import {isReached, leader, majority, members, onMembers, responds, voters} from './members.js';
 import {explainFailure, followRecent} from './recent.js';
 import {go} from './route.js';
 import {age, count, list, moment} from './words.js';
@@ -67,14 +67,15 @@ function timeline() {
 /** @param {Row} row */
 function kindOf(row) {
   if (row.code) return 'conditions';
-  return row.index || row.type === 'started' ? 'members' : 'elections';
+  return row.index || ['started', 'follower_lost', 'follower_regained'].includes(row.type) ? 'members' : 'elections';
 }
 
 /** @param {Row} row */
 function colourOf(row) {
   if (row.type === 'condition_raised') return toneOf(row);
-  if (['elected', 'condition_cleared'].includes(row.type)) return 'good';
-  if (row.type === 'leader_lost' || row.cause === 'no_quorum' || row.cause === 'disk_hung') return 'bad';
+  if (['elected', 'follower_regained', 'condition_cleared'].includes(row.type)) return 'good';
+  if (['leader_lost', 'follower_lost'].includes(row.type)) return 'bad';
+  if (row.cause === 'no_quorum' || row.cause === 'disk_hung') return 'bad';
   return row.index ? 'accent' : 'plain';
 }
 
@@ -106,8 +107,9 @@ function summary() {
 
 /** @param {string[]} failing */
 function gapNotice(failing) {
-  const beyond = members().filter(m => m.url && !isReached(m)).map(m => m.name);
-  return beyond.length + failing.length > 0 && notice('warn', 'Some events may be missing.',
+  const missing = members().filter(m => m.url && !isReached(m));
+  const beyond = missing.filter(m => !responds(m)).map(m => m.name);
+  return missing.length + failing.length > 0 && notice('warn', 'Some events may be missing.',
     beyond.length > 0 && ` This browser cannot reach ${list(beyond)}.`,
     failing.length > 0 && ` ${explainFailure(failing)}`);
 }

@@ -1,6 +1,6 @@
 // Judges the members and the cluster. Only a member's word makes another one "down": a browser may
 // fail to reach a healthy member, for a firewall or a CA that it does not trust.
-import {cluster, isReached, leader, leadersOverview, majority, members, voters} from './members.js';
+import {cluster, isReached, leader, leadersOverview, majority, members, refusal, responds, voters} from './members.js';
 import {age, count, list} from './words.js';
 
 /**
@@ -14,6 +14,8 @@ import {age, count, list} from './words.js';
 
 const BEHIND_ENTRIES = 1000; // as for /readyz
 const BRIEF_SILENCE_MS = 1000; // as from an election to the first answers
+const RECONNECT_MS = 5000; // for the leader to reach a member that runs again, and for a poll to show it
+const OUT_OF_CONTACT = ['down', 'starting', 'unresponsive', 'partitioned'];
 // The leader's conditions of which healthByLeader tells.
 const TOLD_AS_HEALTH = ['stores_differ', 'users_differ'];
 
@@ -30,18 +32,36 @@ const conditionsOf = m => isReached(m) ? m.status.conditions?.filter(c => !TOLD_
 /** @type {(c: {severity?: string}) => Tone} */
 export const toneOf = c => c.severity === 'critical' ? 'bad' : 'warn';
 
-/** @type {(m: Member, listed: Listed) => Health | undefined} */
-function healthByLeader(m, listed) {
-  if (!listed.active) {
-    const silence = listed.last_contact_ms ?? listed.unheard_ms ?? 0;
-    const atLeast = listed.last_contact_ms === null ? 'at least ' : '';
-    if (silence < BRIEF_SILENCE_MS)
-      return isReached(m) ? undefined : {tone: 'bad', word: 'down', reason: 'It is not responding to the leader.'};
-    const reason = `The leader has not heard from it for ${atLeast}${age(silence)}.`;
-    if (!isReached(m)) return {tone: 'bad', word: 'down', reason};
+/**
+ * For how long the member is known to have run while the leader did not hear it. The two reports
+ * are from different moments, and the member may have stopped or resumed between them.
+ * @type {(m: import('./members.js').Reached, silence: number) => number}
+ */
+function runningUnheardMs(m, silence) {
+  const leaderSeen = leader()?.seen ?? 0;
+  const begin = Math.max(leaderSeen - silence, m.reachedSince, m.seen - m.status.uptime_ms);
+  return Math.min(m.seen, leaderSeen) - begin;
+}
+
+/** @type {(m: Member, listed: Listed) => Health | undefined} For a member that the leader does not hear. */
+function healthOfSilent(m, listed) {
+  const silence = listed.last_contact_ms ?? listed.unheard_ms ?? 0;
+  const atLeast = listed.last_contact_ms === null ? 'at least ' : '';
+  if (silence < BRIEF_SILENCE_MS)
+    return responds(m) ? undefined : {tone: 'bad', word: 'down', reason: 'It is not responding to the leader.'};
+  const reason = `The leader has not heard from it for ${atLeast}${age(silence)}.`;
+  if (!responds(m)) return {tone: 'bad', word: 'down', reason};
+  if (isReached(m) && m.status.uptime_ms < RECONNECT_MS)
+    return {tone: 'warn', word: 'starting', reason: 'The leader has not heard from it since it started.'};
+  if (isReached(m) && runningUnheardMs(m, silence) >= RECONNECT_MS)
     return {tone: 'bad', word: 'partitioned',
       reason: `${reason} It is running, so check the connection to its peer address ${listed.peer}.`};
-  }
+  return {tone: 'bad', word: 'unresponsive', reason};
+}
+
+/** @type {(m: Member, listed: Listed) => Health | undefined} */
+function healthByLeader(m, listed) {
+  if (!listed.active) return healthOfSilent(m, listed);
   if (listed.map_agrees === false)
     return {tone: 'bad', word: 'corrupt', reason: "Its store differs from the leader's store."};
   if (listed.users_agree === false)
@@ -80,7 +100,7 @@ export function healthOf(m) {
   return listed || isReached(m) ? HEALTHY : healthByOthers(m);
 }
 
-const spareVoters = () => voters().filter(m => !['down', 'partitioned'].includes(healthOf(m).word)).length - majority();
+const spareVoters = () => voters().filter(m => !OUT_OF_CONTACT.includes(healthOf(m).word)).length - majority();
 
 /** @type {(m: Member) => boolean} It responds to the leader, but adds no fault tolerance. */
 function isImpeded(m) {
@@ -140,7 +160,7 @@ function findingsOfVersions() {
 /** @returns {Finding} */
 function withoutLeader() {
   const down = members().filter(m => healthOf(m).word === 'down').map(m => m.name);
-  const reached = members().filter(isReached).map(m => m.name);
+  const reached = members().filter(responds).map(m => m.name);
   return {
     tone: 'bad',
     title: down.length > 0 ? `No leader: ${list(down)} ${down.length > 1 ? 'are' : 'is'} down` : 'No leader',
@@ -155,7 +175,7 @@ function withoutFault(head) {
   const total = members().length;
   if (unknown.length > 0)
     return {tone: 'good', title: `${head.name} is the leader and has a quorum`,
-      detail: `Only the leader knows the state of ${list(unknown)}, and this browser cannot reach the leader.`};
+      detail: `Only the leader knows the state of ${list(unknown)}, and this browser has no report from the leader.`};
   if (total === 1)
     return {tone: 'good', title: 'The only member is healthy', detail: 'Its keys are not replicated.'};
   return {tone: 'good', title: `All ${total} members are healthy`, detail: `${head.name} is the leader. ${reserve()}`};
@@ -163,6 +183,8 @@ function withoutFault(head) {
 
 /** @returns {Finding} */
 function withoutAnswer() {
+  if (refusal())
+    return {tone: 'warn', title: 'The state of the cluster is unknown', detail: 'No member has reported it.'};
   if (cluster.joining?.conditions?.some(c => c.code === 'takeover_waiting'))
     return {tone: 'warn', title: 'This server is waiting to take over from etcd', detail: 'It serves no keys yet.'};
   if (!cluster.homeFailure)

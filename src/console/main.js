@@ -8,12 +8,13 @@ import {eventsTab} from './events_tab.js';
 import {problems, verdict} from './health.js';
 import {historyTab} from './history_tab.js';
 import {keysTab} from './keys_tab.js';
-import {cluster, followMembers, isReached, members, onMembers} from './members.js';
+import {cluster, followMembers, isReached, members, onMembers, refusal} from './members.js';
 import {currentRoute, link} from './route.js';
 import {token, user} from './session.js';
-import {signIn, signOut} from './sign_in.js';
+import {followUser, signIn, signOut} from './sign_in.js';
 import {sizesTab} from './sizes_tab.js';
 import {usersTab} from './users_tab.js';
+import {list} from './words.js';
 
 /** @type {{name: string, title: string, make: import('./route.js').Tab}[]} */
 const TABS = [
@@ -37,13 +38,18 @@ function homeBanner() {
     el('a', {href: `${other.reachedAt}ui${location.hash}`}, `Continue on ${other.name}`), '.');
 }
 
+function refusalBanner() {
+  const refused = refusal();
+  return refused && notice('warn', `${list(refused.names)} rejected the console's requests. ${refused.message}`);
+}
+
 function drawHeader() {
   const {tone, title, detail} = verdict(), [gravest] = problems();
-  const isTold = ['cluster', 'raft'].includes(main.dataset.tab ?? '');
+  const isTold = main.dataset.tab === 'cluster';
   fill(byId('state'), el('a', {class: `state ${tone}`, href: link('cluster')}, el('span', '', title)));
   fill(byId('user'), user.name && el('bdi', '', user.name),
     token && button('Sign out', () => signingOut.abort(), 'quiet'));
-  fill(byId('banner'), homeBanner() || tone === 'bad' && !isTold &&
+  fill(byId('banner'), homeBanner(), refusalBanner(), tone === 'bad' && !isTold &&
     notice('bad', el('b', '', `${title}. `), gravest?.tone === 'bad' && `${gravest.title}. `, detail));
 }
 
@@ -69,6 +75,13 @@ function followAddress(session) {
     view(parameters, visit.signal);
   }
 
+  // No element of the old tab remains, so neither does a value that the user may no longer read.
+  function rebuild() {
+    delete main.dataset.tab;
+    show();
+  }
+
+  followUser(rebuild, session);
   addEventListener('hashchange', show, {signal: session});
   session.addEventListener('abort', () => visit.abort());
   show();

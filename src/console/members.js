@@ -36,7 +36,8 @@ import {hasTimedToken, user} from './session.js';
  * @property {Status} [status] The last one that it has sent.
  * @property {Overview} [overview] The last one that it has sent.
  * @property {number} [seen] The time of that status.
- * @typedef {Member & {reachedAt: string, status: Status, seen: number}} Reached
+ * @property {number} [reachedSince] Since when it has answered this browser without a failure.
+ * @typedef {Member & {reachedAt: string, status: Status, seen: number, reachedSince: number}} Reached
  */
 /**
  * The member at HOME reaches the others over its own links, and tells an administrator.
@@ -48,7 +49,7 @@ const BALANCED_MS = 5000; // so long a member counts as reached while others res
 
 /**
  * @typedef {object} Cluster
- * @property {import('./api.js').Failure | null} homeFailure Of the last request there.
+ * @property {import('./api.js').Failure | null} homeFailure Of the last request there, if raftd did not respond.
  * @property {import('./api.js').Failure | null} rejection Of the credentials. It ends the session.
  * @property {Status | null} joining The status at HOME, while that server has not joined a cluster.
  * @property {boolean} isDirect HOME is a member's own address. Seen from any other, such as a
@@ -66,13 +67,26 @@ const byId = new Map();
 const busy = new Set();
 /** @type {Set<string>} The addresses that have rejected a timed token, and accepted none since. */
 const rejecting = new Set();
+/** @type {Map<string, import('./api.js').Failure>} By address: raftd's error, such as a rate limit. */
+const refusals = new Map();
 const events = new EventTarget();
 
 export const members = () => [...byId.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', {numeric: true}));
 /** @param {Member} m @returns {m is Reached} */
 export const isReached = m => m.reachedAt !== undefined;
+/** @param {Member} m Its response to the last poll, if that was an error of its own. */
+const refusalOf = m => refusals.get(isHome(m.url) ? HOME : m.url);
+/** @param {Member} m With its state or with an error. */
+export const responds = m => isReached(m) || refusalOf(m) !== undefined;
 export const voters = () => members().filter(m => m.listed.voter);
 export const majority = () => Math.floor(voters().length / 2) + 1;
+
+/** @returns {{names: string[], message: string} | undefined} Who refuses to report its state, and why. */
+export function refusal() {
+  const refusing = members().filter(refusalOf), failure = refusals.get(HOME) ?? refusing.map(refusalOf)[0];
+  const names = refusing.length > 0 ? refusing.map(m => m.name) : [location.host];
+  return failure && {names, message: failure.message};
+}
 
 /** @returns {Member | undefined} The one that leads in the latest term, by the word of any member. */
 export function leader() {
@@ -90,7 +104,7 @@ export function leadersOverview() {
 }
 
 /** The server for reads: HOME, unless another member is better off. */
-function reader() {
+export function reader() {
   const reached = members().filter(isReached), ready = reached.filter(m => m.status.ready);
   const urls = (ready.length > 0 ? ready : reached).map(m => m.reachedAt);
   return urls.length === 0 || urls.includes(HOME) ? HOME : urls[0];
@@ -157,7 +171,9 @@ function takeAnswers(url, status, overview, sender) {
   // Through a load balancer the two answers may come from two members.
   for (const m of members()) {
     if (m.name === (sender ?? status.name)) m.overview = overview;
-    if (m.id === status.id) Object.assign(m, {status, seen: Date.now(), reachedAt: url});
+    if (m.id !== status.id) continue;
+    if (!isReached(m)) m.reachedSince = Date.now();
+    Object.assign(m, {status, seen: Date.now(), reachedAt: url});
   }
   forgetReach(url, Date.now() - BALANCED_MS);
 }
@@ -187,7 +203,9 @@ async function poll(url) {
     forgetReach(url);
     if (failure.status === UNAUTHORIZED) takeRejection(url, failure);
   }
-  if (url === HOME) Object.assign(cluster, {homeFailure: failure, joining});
+  if (failure?.fields.error) refusals.set(url, failure);
+  else refusals.delete(url);
+  if (url === HOME) Object.assign(cluster, {homeFailure: refusals.has(url) ? null : failure, joining});
   events.dispatchEvent(new Event('change'));
   if (failure) await sleep(RETRY_MS);
   busy.delete(url);
@@ -213,6 +231,7 @@ async function keepPolling(signal) {
 /** @param {AbortSignal} signal It returns when HOME has been asked once, and goes on until the signal. */
 export async function followMembers(signal) {
   cluster.rejection = null;
+  refusals.clear();
   await poll(HOME);
   keepPolling(signal);
   askWitness(signal);

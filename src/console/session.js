@@ -39,8 +39,8 @@ export const forgetStoredToken = () => storage()?.removeItem(TOKEN_ITEM);
 export const hasTimedToken = () => token.startsWith('t.');
 
 /** @param {User} response Of /user, with encoded prefixes. */
-export function setUser(response) {
-  Object.assign(user, response, {read: response.read.map(decode), write: response.write.map(decode)});
+export function setUser({name, admin, read, write}) {
+  Object.assign(user, {name, admin, read: read.map(decode), write: write.map(decode)});
 }
 
 /** @param {Bytes} key Or a prefix. */

@@ -2,14 +2,15 @@
 // and not kept.
 import {HOME, UNAUTHORIZED, asFailure, askJson, pause} from './api.js';
 import {button, el, fill, notice} from './dom.js';
-import {forgetStoredToken, hasTimedToken, setToken, setUser, token} from './session.js';
+import {reader} from './members.js';
+import {forgetStoredToken, hasTimedToken, setToken, setUser, token, user} from './session.js';
 import {postToLeader} from './writes.js';
 
 /** @typedef {import('./api.js').Failure} Failure */
 
 const CAUSES_OF_TOKENS = ['needs_token', 'needs_token_or_certificate'];
 const INVALID_ARGUMENT = 3; // the gRPC status of a failed login
-const RETRY_MS = 2000;
+const RETRY_MS = 2000, USER_POLL_MS = 2000, TIMEOUT_MS = 4000;
 const UNRESTRICTED = {name: null, admin: true, read: [''], write: ['']};
 
 /** @type {(label: string, field: HTMLInputElement) => HTMLElement} */
@@ -63,6 +64,7 @@ function tokenForm(accept) {
 function explain(failure) {
   if (failure.causeCode === 'token_expired') return 'This token has expired. Ask an administrator for a new one.';
   if (!CAUSES_OF_TOKENS.includes(failure.causeCode)) return failure.message;
+  if (hasTimedToken()) return 'Your login has ended. It may have expired, or your password may have been changed.';
   return token && 'The cluster does not accept this token. It may have expired or been revoked.';
 }
 
@@ -109,6 +111,19 @@ export async function signIn(main, rejection) {
       main.replaceChildren(notice('bad', failure.message));
       await pause(RETRY_MS);
     }
+  }
+}
+
+/**
+ * Keeps `user` up to date until the signal. The polls of members.js report any failure.
+ * @param {() => void} changed
+ * @param {AbortSignal} signal
+ */
+export async function followUser(changed, signal) {
+  for (await pause(USER_POLL_MS); !signal.aborted; await pause(USER_POLL_MS)) {
+    const before = JSON.stringify(user);
+    await askJson(reader() + 'user', {signal, timeoutMs: TIMEOUT_MS}).then(setUser, asFailure);
+    if (JSON.stringify(user) !== before) changed();
   }
 }
 

@@ -60,7 +60,7 @@ def shows_problem_if(path, pattern, replacement, problem):
 def rare_faults():
     """Real ones would need a corrupt store, a full disk or another release."""
     silent = r'"last_contact_ms":\d+,"active":true'
-    shows_problem_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are partitioned$")
+    shows_problem_if("/cluster", silent, '"last_contact_ms":60000,"active":false', "are partitioned$")
     shows("#headline h1", "^The cluster has no quorum$")
     shows(".member.bad", r"It is running, so check the connection to its peer address \S+:\d+\.")
     assert "none" not in text(".member.bad"), "no lag of 0 for a member that is not heard"
@@ -147,6 +147,54 @@ def skew_and_old_member():
     assert "c started" not in text("#events")
 
 
+def open_events():
+    """Opens the page of the leader, and returns its name and that of a follower."""
+    visit(members.urls["a"] + "/ui#/raft")
+    leader = shows("#summary", r"^(\w) is the leader")[1]
+    visit(members.urls[leader] + "/ui#/raft")
+    shows("#state", "All 3 members are healthy")
+    return leader, min(set("abc") - {leader})
+
+
+def outage(type_line):
+    leader, follower = open_events()
+    type_line("kill " + follower)
+    shows("#banner", f"1 critical problem. {follower} is down")
+    shows("#events li.bad", f"leader {leader} lost contact with {follower}")
+    type_line("start " + follower)
+    click("members")
+    shows("#events", f"leader {leader} regained contact with {follower}.*lost contact with {follower}")
+
+
+def restart_is_no_partition(type_line):
+    """The link is cut, so that the leader cannot hear the member before the browser does."""
+    leader, follower = open_events()
+    click("Cluster")
+    type_line("kill " + follower)
+    shows("#problems", f"{follower} is down")
+    type_line(f"cut {leader} {follower}")
+    type_line("start " + follower)
+    shows("#problems", f"{follower} is partitioned")
+    members.member = follower
+    assert json.loads(members.curl("/status"))["uptime_ms"] >= 5000, "the leader has had time to connect"
+    members.member = leader
+    type_line(f"restore {leader} {follower}")
+    shows("#headline", "All 3 members are healthy")
+
+
+def pause_is_no_partition(type_line):
+    _, follower = open_events()
+    click("Cluster")
+    script("""window.texts = '';
+        new MutationObserver(() => texts += document.querySelector('#headline').textContent)
+            .observe(document.body, {subtree: true, childList: true, characterData: true});""")
+    type_line("pause " + follower)
+    shows("#problems", f"{follower} is down")
+    type_line("resume " + follower)
+    shows("#headline", "All 3 members are healthy")
+    assert "partitioned" not in script("return texts")
+
+
 def election(type_line, old):
     """The page outlasts the member that has served it."""
     visit(members.urls[old].replace("localhost", "127.0.0.1") + "/ui/#/raft")
@@ -184,6 +232,7 @@ def election(type_line, old):
 def minority(type_line, old, new):
     type_line("pause " + new)
     shows("#state", "No leader")
+    shows("#banner", "served this page is not responding.*No leader")
     visit(members.urls[members.member] + "/ui#/keys?key=app/after")
     shows("#banner", "No leader.*may be stale.*2 of 3 voters")
     shows("#panel", "Revision")
@@ -202,7 +251,8 @@ def waiting_for_takeover():
     """No member is running any more. The console gets the responses of a server that has not joined."""
     condition = {"code": "takeover_waiting", "severity": "critical", "message": "waiting until X; b runs etcd"}
     script("""const [status, overview] = arguments;
-        window.fetch = async url => Response.json(url.endsWith('status') ? status : overview);""",
+        window.fetch = async url => url.endsWith('user') ? new Response('', {status: 503}) :
+            Response.json(url.endsWith('status') ? status : overview);""",
            {"name": "a", "role": "joining", "conditions": [condition]}, {"cluster": 0, "members": []})
     go("#/cluster")
     shows("#headline", r"waiting to take over from etcd.*a: waiting until X.*runs etcd.*takeover_waiting")
@@ -230,6 +280,9 @@ with browser():
         full_hour()
         skew_and_old_member()
         minority(prompt, first, election(prompt, first))
+        outage(prompt)
+        restart_is_no_partition(prompt)
+        pause_is_no_partition(prompt)
     shows("#state", "This browser cannot reach any member")
     waiting_for_takeover()
     waiting_to_join()
