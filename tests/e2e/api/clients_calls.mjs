@@ -2,21 +2,23 @@
 // @ts-nocheck
 import assert from 'node:assert/strict';
 import {Buffer} from 'node:buffer';
-import {spawn} from 'node:child_process';
+import {execFileSync, spawn} from 'node:child_process';
+import {generateKeyPairSync} from 'node:crypto';
 import {channel} from 'node:diagnostics_channel';
 import dns from 'node:dns';
 import {getEventListeners, once} from 'node:events';
-import {existsSync, readFileSync} from 'node:fs';
+import {copyFileSync, existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import * as net from 'node:net';
 import process, {argv, env, execPath} from 'node:process';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {inspect} from 'node:util';
 import {setFlagsFromString} from 'node:v8';
 import {runInNewContext} from 'node:vm';
 import * as raftd from './raftd_client.mjs';
 
-const MEMBERS = env.MEMBERS.split(' ');
+const MEMBERS = env.MEMBERS.split(' '), DIRECTORY = process.cwd();
 const connect = (members, options) => new raftd.Client(members, env.API_TOKEN, {ca: env.CA, timeout: 300, ...options});
 const client = connect(MEMBERS);
 
@@ -66,23 +68,36 @@ async function keys() {
   await assert.rejects(new raftd.Client([env.CLOSED], '', {timeout: 0}).put('js/never', '1'), raftd.NotApplied);
 }
 
-async function lost() {
-  assert.equal(await client.increment('js/lost-response', 5), 5);
-  assert.equal(await client.increment('js/overtaken'), 2);
-  await assert.rejects(client.put('js/put', '1'), raftd.UnknownOutcome);
+/** The proxy applies the first write of each key, and then fails. */
+async function reportsUnknownOutcomes(prefix, expected) {
+  await assert.rejects(client.put(`${prefix}/put`, '1'), expected);
+  await assert.rejects(client.put(`${prefix}/overtaken`, 'older'), expected);
+  assert.equal((await client.get(`${prefix}/overtaken`)).text, 'newer');
+  for (const retryProxyErrors of [false, true]) {
+    const key = `${prefix}/counter-${retryProxyErrors}`;
+    await assert.rejects(connect(MEMBERS, {retryProxyErrors}).increment(key, 5), expected);
+    assert.equal(await client.increment(key), 6);
+  }
 }
 
+const lost = () => reportsUnknownOutcomes('js/lost', raftd.UnknownOutcome);
+
 async function count() {
-  while (!existsSync('stop')) console.log(await client.increment('counter'));
+  while (!existsSync('stop')) {
+    try {
+      console.log(String(await client.increment('counter')));
+    } catch (error) {
+      assert(error instanceof raftd.UnknownOutcome, error);
+      console.log('unknown');
+    }
+  }
 }
 
 async function proxy503() {
-  assert.equal(await client.increment('js/503/counter', 1, {ttl: 900}), 1);
-  assert.equal(await client.increment('js/503/counter'), 2);
-  assert((await expiryOf('js/503/counter')).ttl);
-  assert.equal(await client.put('js/503/repeated', '1'), (await client.get('js/503/repeated')).etag);
-  await assert.rejects(client.put('js/503/conditional', '1', {etag: 0}), /UnknownOutcome.*503/);
-  await assert.rejects(connect(MEMBERS, {retryProxyErrors: false}).put('js/503/put', '1'), /UnknownOutcome.*503/);
+  await reportsUnknownOutcomes('js/503', /UnknownOutcome.*503/);
+  const repeating = connect(MEMBERS, {retryProxyErrors: true});
+  assert.equal(await repeating.put('js/503/repeated', '1'), (await client.get('js/503/repeated')).etag);
+  await assert.rejects(repeating.put('js/503/conditional', '1', {etag: 0}), /UnknownOutcome.*503/);
   assert(await fenceOf('js/503/lock', {timeout: 0}));
   assert(await fenceOf('js/503/lock-fair', {fair: true}));
   assert.deepEqual(await client.list('js/503/lock'), []);
@@ -152,6 +167,130 @@ async function fair() {
   }, {fair: true});
 }
 
+/** Returns a client whose requests pass through `intercept(method, send)`. */
+function intercepted(intercept) {
+  class Intercepted extends raftd.Client {
+    request(method, ...rest) {
+      return intercept(method, () => super.request(method, ...rest));
+    }
+  }
+  return new Intercepted(MEMBERS, env.API_TOKEN, {ca: env.CA, timeout: 300});
+}
+
+/** Returns a client that loses the response to the next request with this method after `losesNext`. */
+function lossy() {
+  let doomed;
+  const by = intercepted(async (method, send) => {
+    const got = await send();
+    if (method !== doomed) return got;
+    doomed = undefined;
+    throw new raftd.UnknownOutcome('injected');
+  });
+  return Object.assign(by, {losesNext: method => { doomed = method; }});
+}
+
+/** The response to a renewal arrives after held() has returned false. */
+async function staysLost(key) {
+  const lapse = Promise.withResolvers(), answer = Promise.withResolvers();
+  let isWorking = false;
+  const delayed = intercepted(async (method, send) => {
+    if (method !== 'PATCH' || !isWorking) return send();
+    await lapse.promise;
+    answer.resolve();
+    return {status: 204};
+  });
+  await assert.rejects(raftd.withLock(delayed, key, 2, async lock => {
+    isWorking = true;
+    await waitUntil(() => !lock.held());
+    lapse.resolve();
+    await Promise.race([answer.promise, sleep(1000)]); // on a slow machine, no renewal may be pending
+    await sleep(0);
+    assert(!lock.held());
+  }), raftd.LockLost);
+}
+
+async function lockLost() {
+  const key = 'js/lock-lost', failure = new Error('of the work');
+  await assert.rejects(raftd.withLock(client, key, 900, () => client.delete(key)), /^LockLost.*js\/lock-lost/);
+  await assert.rejects(raftd.withLock(client, key, 2, async lock => {
+    await client.put(key, 'another holder');
+    await waitUntil(() => !lock.held());
+  }), raftd.LockLost);
+  assert(await client.delete(key));
+  await assert.rejects(raftd.withLock(client, key, 900, async () => {
+    await client.delete(key);
+    throw failure;
+  }), error => error === failure);
+
+  // A repeated release does not find the key, but that is no loss.
+  const by = lossy();
+  by.losesNext('DELETE');
+  assert(await fenceOf(key, {}, by));
+  await staysLost(key);
+}
+
+async function keepAlive() {
+  const key = 'js/service', failure = new Error('of the work'), by = lossy();
+  const etagOf = async () => (await client.get(key))?.etag;
+  await client.put(key, 'of the previous run', {ttl: 900});
+  const ended = await raftd.withKeepAlive(client, key, 'alpha:80', 900, async registration => {
+    assert.deepEqual([(await client.get(key)).text, (await expiryOf(key)).ttl], ['alpha:80', 900]);
+    assert(registration.key === key && registration.held());
+    return registration;
+  });
+  assert.deepEqual([ended.held(), await client.get(key)], [false, null]);
+  await assert.rejects(raftd.withKeepAlive(client, key, '', 900, () => Promise.reject(failure)), failure);
+  assert.equal(await client.get(key), null);
+
+  await raftd.withKeepAlive(client, key, 'same', 900, () => client.put(key, 'same'));
+  assert(await client.delete(key), "another client's key remains");
+
+  await raftd.withKeepAlive(by, key, 'same', 2, async ({held}) => {
+    sent.length = 0;
+    await waitUntil(() => countSent(/^PATCH .*service/) >= 3);
+    await client.delete(key);
+    await waitUntil(etagOf);
+
+    const other = await client.put(key, 'same');
+    await waitUntil(() => !held());
+    sent.length = 0;
+    await waitUntil(() => countSent(/^PUT .*service/) >= 3);
+    assert.deepEqual([held(), await etagOf()], [false, other]);
+    await client.delete(key);
+    await waitUntil(held);
+  });
+  assert.equal(await client.get(key), null);
+
+  // The key is recognized although the response to its creation is lost.
+  await raftd.withKeepAlive(by, key, 'same', 12, async ({held}) => {
+    by.losesNext('PUT');
+    await client.delete(key);
+    await waitUntil(etagOf);
+    const etag = await etagOf();
+    await waitUntil(held);
+    assert.equal(await etagOf(), etag);
+  });
+  assert.equal(await client.get(key), null);
+
+  await survivesOutage(key, raftd.NotApplied);
+  await survivesOutage(key, raftd.Rejected);
+  const dead = connect([env.CLOSED], {timeout: 0});
+  await assert.rejects(raftd.withKeepAlive(dead, key, '', 9, assert.fail), raftd.NotApplied);
+}
+
+/** All requests fail until the key has expired. */
+async function survivesOutage(key, Failure) {
+  let isCutOff = false;
+  const by = intercepted((method, send) => isCutOff ? Promise.reject(new Failure('injected')) : send());
+  await raftd.withKeepAlive(by, key, 'alpha:80', 2, async ({held}) => {
+    isCutOff = true;
+    await waitUntil(async () => await client.get(key) === null);
+    assert(!held());
+    isCutOff = false;
+    await waitUntil(async () => held() && (await client.get(key))?.text === 'alpha:80');
+  });
+}
+
 async function connections() {
   for (let i = 0; i < 250; i++) {
     const etag = await client.put('js/kept', '1');
@@ -181,29 +320,58 @@ async function connections() {
   assert.equal((await dropped.request('DELETE', '/')).status, 204);
 }
 
-async function burst() {
-  const calls = times(100, () => client.increment('js/burst', 2));
-  await assert.rejects(client.increment('js/burst', Number.MAX_SAFE_INTEGER), RangeError);
-  assert.deepEqual(sorted(await Promise.all(calls)), times(100, i => 2 * i + 2));
-  assert(sent.length <= 30, `${sent.length} requests`);
-  assert.equal((await client.get('js/burst')).text, '200');
+async function countsConcurrently() {
+  const length = Number(env.INCREMENTS ?? 1000);
+  const numbers = await Promise.all(times(length, () => client.increment('js/burst', 2)));
+  assert.deepEqual(sorted(numbers), times(length, i => 2 * i + 2));
+  assert.equal(await client.increment('js/burst', -2 * length - 1), -1);
+}
 
-  await client.put('js/burst', 'no number');
-  await Promise.all(times(10, () => assert.rejects(client.increment('js/burst'), RangeError)));
+async function refusesIncrements() {
+  for (const value of ['no number', String(2n ** 63n - 1n)]) {
+    await client.put('js/refused', value);
+    await assert.rejects(client.increment('js/refused'), RangeError);
+    assert.equal((await client.get('js/refused')).text, value);
+  }
+  for (const sign of [1, -1]) {
+    const key = `js/unsafe${sign}`, limit = sign * Number.MAX_SAFE_INTEGER, beyond = BigInt(sign) * (2n ** 53n + 1n);
+    assert.equal(await client.increment(key, limit), limit);
+    await assert.rejects(client.increment(key, 2 * sign), new RegExp(`^RangeError.* was applied.* ${beyond},`));
+  }
+}
+
+/** The mock responds as a member of release 0.9.0, one in a mixed cluster, and another program. */
+async function namesOldServers() {
+  for (const [status, headers, body, expected] of [
+    [400, {}, 'raftd: unknown parameter "increment": this request takes ttl\n', /^Rejected.*upgrade all servers/],
+    [409, {'Raftd-Cause': 'old_format'}, '', /^Rejected.*upgrade all servers/],
+    [200, {}, '', raftd.UnknownOutcome],
+  ]) {
+    const url = await serve((request, response) => response.writeHead(status, headers).end(body));
+    await assert.rejects(connect([url]).increment('key'), expected);
+  }
+}
+
+async function counters() {
+  await countsConcurrently();
+  await refusesIncrements();
+  await namesOldServers();
 }
 
 async function counterTtl() {
-  await client.put('js/ttl-neighbour', '7', {ttl: 900});
-  assert.equal(await client.increment('js/ttl'), 1);
-  assert.equal((await expiryOf('js/ttl')).ttl, null);
-  assert.equal(await client.increment('js/ttl', 1, {ttl: 900}), 2);
-  assert.equal((await expiryOf('js/ttl')).ttl, 900);
-  await waitUntil(async () => (await expiryOf('js/ttl')).left_ms < 898900);
+  assert.equal(await client.increment('js/permanent'), 1);
+  assert.equal(await client.increment('js/permanent', 1, {ttl: 900}), 2);
+  assert.equal((await expiryOf('js/permanent')).ttl, null);
+
+  assert.equal(await client.increment('js/ttl', 1, {ttl: 900}), 1);
   for (const options of [{}, {ttl: 5000}]) {
     await client.increment('js/ttl', 1, options);
-    const {ttl} = await expiryOf('js/ttl');
-    assert(ttl > 500 && ttl < 900, `a TTL of ${ttl}`);
+    const leftMs = (await expiryOf('js/ttl')).left_ms;
+    assert(leftMs > 500000 && leftMs <= 900000, `${leftMs} ms are left`);
   }
+
+  await client.increment('js/busy', 1, {ttl: 1});
+  await waitUntil(async () => await client.increment('js/busy', 1, {ttl: 1}) === 1); // it expires while it changes
 }
 
 async function types() {
@@ -217,25 +385,22 @@ async function types() {
     () => client.increment('k', 0.5), () => client.increment('k', {ttl: 1}), () => client.increment('k', 1, {ttl: 0}),
     () => raftd.withLock(client, 'k', 30), () => fenceOf('k', 5), () => fenceOf('k', {timeout: 'soon'}),
     () => fenceOf('k', {value: 7}), () => fenceOf('k', {signal: 'stop'}), () => client.watchHolder('').next(),
+    ...[new ArrayBuffer(1), [97], new Date(0)].map(value => () => client.put('k', value)),
+    ...[null, false, {ttl: null}, {ttl: NaN}, {ttl: '60'}, {etag: '1'}].map(bad => () => client.put('k', '', bad)),
+    ...['1', 1n, true, 2 ** 53].map(by => () => client.increment('k', by)),
+    () => client.list(1), () => fenceOf('k', {fair: 1}), async () => connect(MEMBERS, {timeout: NaN}),
+    async () => connect(MEMBERS, {retryProxyErrors: 'false'}),
+    () => raftd.withKeepAlive(client, 'k', 'v', 30), () => raftd.withKeepAlive(client, 'k', 30, 'v', assert.fail),
     async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
     async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
   ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));
   assert.equal(sent.length, 0);
 
   const {buffer} = new TextEncoder().encode('ab');
-  for (const value of [buffer, [97, 98]]) {
-    const etag = await client.put('js/types', value, {ttl: null});
-    assert.equal((await client.get('js/types')).text, 'ab');
-    assert(await client.delete('js/types', {etag: String(etag)}));
-  }
   for (const body of ['é', 42, null, buffer, new DataView(buffer, 1), new Blob(['ab']), new URLSearchParams('a=b')]) {
     await client.request('PUT', '/db/js/types', {body});
     assert.equal((await client.get('js/types')).text, await new Response(body).text());
   }
-  assert(await client.put('js/types', '', false));
-  assert.equal((await client.list('js/types', {after: null})).length, 1);
-  await client.put('js/types', new Date(0));
-  assert.equal((await client.get('js/types')).text, String(new Date(0)));
   await client.request('PUT', '/db/js/types', {headers: {'Transfer-Encoding': 'chunked'}, body: 'ab'});
   assert.equal((await client.get('js/types')).text, 'ab');
 }
@@ -251,6 +416,105 @@ async function tls() {
 
   const pem = readFileSync(env.OTHER_CERT), untrusted = await serve(assert.fail, {cert: pem, key: pem});
   assert.equal((await connect([untrusted, ...MEMBERS]).get('js/tls')).text, '1');
+}
+
+/** The reader's certificate may not write, so a put shows which certificate is in use. */
+async function reloadsCertificates() {
+  const files = {ca: 'mjs-ca.pem', cert: 'mjs-cert.pem', key: 'mjs-key.pem'}, warnings = [];
+  console.warn = text => warnings.push(text);
+  copyFileSync(env.OTHER_CA, files.ca);
+  for (const file of [files.cert, files.key]) copyFileSync(env.READER_CERT, file);
+  const renewed = new raftd.Client(MEMBERS, undefined, {...files, timeout: 300});
+  function put() {
+    renewed.close();
+    return renewed.put('js/renewed', '1');
+  }
+  await assert.rejects(put, raftd.Untrusted);
+  copyFileSync(env.CA, files.ca);
+  await assert.rejects(put, /^Rejected: 403/);
+  copyFileSync(env.CERT, files.cert);
+  await assert.rejects(put, /^Rejected: 403/); // the key is still the old one
+  copyFileSync(env.CERT, files.key);
+  assert(await put());
+
+  const ca = readFileSync(env.CA, 'utf8'), otherCa = readFileSync(env.OTHER_CA, 'utf8');
+  const otherKind = generateKeyPairSync('ed448').privateKey.export({type: 'pkcs8', format: 'pem'});
+  for (const [file, contents] of [
+    ...['', null, ca.slice(0, -100), otherCa + ca.slice(0, -100)].map(text => [files.ca, text]),
+    [files.cert, ''], [files.key, null], [files.key, otherKind],
+  ]) {
+    const complete = readFileSync(file);
+    warnings.length = 0;
+    if (contents === null) rmSync(file);
+    else writeFileSync(file, contents);
+    assert(await put() && await put());
+    assert.equal(warnings.filter(text => text.includes('previous certificates')).length, 1);
+    writeFileSync(file, complete);
+    assert(await put());
+  }
+
+  process.chdir('/');
+  copyFileSync(`${DIRECTORY}/${env.OTHER_CA}`, `${DIRECTORY}/${files.ca}`);
+  await assert.rejects(put, raftd.Untrusted);
+  process.chdir(DIRECTORY);
+}
+
+const withTokenFile = (tokenFile, options) =>
+  new raftd.Client(MEMBERS, undefined, {ca: env.CA, timeout: 300, tokenFile, ...options});
+
+async function reloadsToken() {
+  const file = 'mjs-token', wrong = '0'.repeat(64), utf16 = Buffer.from(`\ufeff${env.API_TOKEN}\r\n`, 'utf16le');
+  function withWrongToken(options) {
+    writeFileSync(file, wrong);
+    return withTokenFile(file, options);
+  }
+  await assert.rejects(withWrongToken().get('js/token'), /^Rejected: 401/);
+  for (const [contents, call] of [
+    [env.API_TOKEN, by => Promise.all(times(5, () => by.put('js/token', '1')))],
+    [`\ufeff ${env.API_TOKEN} a comment\n`, by => fenceOf('js/token-lock', {}, by)],
+    [utf16, by => by.watch('js/token').next().finally(() => by.close(CANCEL))],
+    [Buffer.from(utf16).swap16(), by => by.request('GET', '/db/js/token')],
+  ]) {
+    const rotated = withWrongToken();
+    writeFileSync(file, contents);
+    assert(await call(rotated));
+  }
+
+  const patient = withWrongToken(), impatient = withWrongToken({timeout: 0});
+  writeFileSync(file, env.API_TOKEN.slice(0, 32));
+  const [waiting] = await started(/^GET .*token/, () => patient.get('js/token'));
+  await assert.rejects(impatient.get('js/token'), /^Rejected: 401.*tokenFile/);
+  writeFileSync(file, env.API_TOKEN);
+  assert(await waiting);
+
+  execFileSync('mkfifo', ['mjs-pipe']);
+  spawn('sh', ['-c', `echo ${wrong} >mjs-pipe`]);
+  await assert.rejects(withTokenFile('mjs-pipe').get('js/token'), /^Rejected: 401/); // a second read would block
+}
+
+async function printsNoSecret() {
+  const token = env.API_TOKEN, pem = readFileSync(env.CERT, 'utf8'), keyLine = pem.match(/PRIVATE KEY-----\n(.*)/)[1];
+  writeFileSync('mjs-secret', token);
+  writeFileSync('mjs-no-token', `${token}0`);
+  const printed = [connect(MEMBERS, {cert: pem}), withTokenFile('mjs-secret')];
+  for (const each of printed) await each.get('js/secret');
+  for (const call of [
+    () => withTokenFile(token), () => withTokenFile('mjs-no-token'), () => connect(MEMBERS, {tokenFile: 'mjs-secret'}),
+    () => connect(MEMBERS, {cert: env.CERT, key: keyLine}), () => connect(MEMBERS, {cert: [keyLine]}),
+    () => new raftd.Client(MEMBERS, undefined, token), () => new raftd.Client(MEMBERS, `${token}\0`),
+    () => connect([`https://user:${token}@`]), () => connect([env.CLOSED], {timeout: 0}).put('js/secret', '1'),
+  ]) printed.push(await Promise.try(call).then(() => assert.fail(String(call)), error => error));
+  for (const each of printed) {
+    const text = inspect(each, {depth: null, showHidden: true}) + JSON.stringify(each);
+    assert(!text.includes(token.slice(0, 32)) && !text.includes(keyLine.slice(0, 40)), text);
+  }
+  assert.equal(client.headers.Authorization, `Bearer ${token}`);
+}
+
+async function credentials() {
+  await reloadsToken();
+  await printsNoSecret();
+  await reloadsCertificates();
 }
 
 /** A connection that has died while it was idle does not make the outcome of a write unknown. */
@@ -292,69 +556,6 @@ async function idle() {
     assert.equal(sent[0].line, 'GET /livez');
     return countConnections() === 1;
   });
-}
-
-/** What programs for release 0.7.0 rely on. */
-async function oldArguments() {
-  for (const nothing of [null, false, 0, '', NaN]) {
-    assert(await connect(MEMBERS, {timeout: nothing}).put('js/arguments', '1', nothing));
-    assert.equal((await client.list('js/arguments', nothing)).length, 1);
-    assert(await client.delete('js/arguments', nothing));
-    assert(await fenceOf('js/arguments', nothing));
-    assert(await fenceOf('js/arguments', {timeout: nothing, fair: nothing, value: nothing, signal: nothing}));
-  }
-  assert.equal(connect(MEMBERS, {timeout: NaN}).timeout, Infinity);
-  await client.put('js/arguments', '1', {ttl: NaN});
-  assert.equal((await expiryOf('js/arguments')).ttl, null);
-
-  let losesResponse = true;
-  class Tenant extends raftd.Client {
-    get(key) {
-      return super.get(`js/tenant/${key}`);
-    }
-
-    async transaction(steps) {
-      for (const step of steps) step.key = `js/tenant/${step.key}`;
-      const revision = await super.transaction(steps);
-      if (!losesResponse) return revision;
-      losesResponse = false;
-      throw new raftd.UnknownOutcome('injected');
-    }
-  }
-  const tenant = new Tenant(MEMBERS, env.API_TOKEN, {ca: env.CA, timeout: 300});
-  assert.deepEqual([await tenant.increment('js-n', 1, {ttl: 900}), await tenant.increment('js-n')], [1, 2]);
-  assert.deepEqual((await client.list('js/tenant/')).map(({key, text}) => [key, text]), [['js/tenant/js-n', '2']]);
-  assert((await expiryOf('js/tenant/js-n')).ttl);
-  assert.deepEqual(await client.list('js-n'), []);
-
-  class Wrapper extends raftd.Client {
-    get(key) {
-      return super.get(`js/wrapper/${key}`);
-    }
-
-    increment(key) {
-      return super.increment(`js/wrapper/${key}`);
-    }
-  }
-  const wrapper = new Wrapper(MEMBERS, env.API_TOKEN, {ca: env.CA});
-  assert.deepEqual([await wrapper.increment('n'), await wrapper.increment('n')], [1, 2]);
-  assert.equal((await wrapper.get('n')).text, '2');
-
-  class RenamesAll extends Tenant {
-    increment(key) {
-      return super.increment(`js/all/${key}`);
-    }
-  }
-  assert.equal(await new RenamesAll(MEMBERS, env.API_TOKEN, {ca: env.CA}).increment('n'), 1);
-  assert.equal((await client.get('js/all/n')).text, '1');
-
-  class Parsing extends raftd.Client {
-    async get(key) {
-      return JSON.parse((await super.get(key)).text);
-    }
-  }
-  const parsing = new Parsing(MEMBERS, env.API_TOKEN, {ca: env.CA});
-  assert.deepEqual([await parsing.increment('js/parsed'), await parsing.increment('js/parsed')], [1, 2]);
 }
 
 const ENDED = {value: undefined, done: true}, CANCEL = {cancel: true};
@@ -524,7 +725,7 @@ async function survivesRefusals() {
   for (const fence of [undefined, 3, 4]) assert.equal((await holders.next()).value?.fence, fence);
   await holders.return();
 
-  responses.push([412], [200, 'other', 5], [503], [507], [507], [200, ''], [507]);
+  responses.push([412], [200, 'other', 5], [503], [507], [507], [507]);
   for (const call of [() => fenceOf('k', {}, mocked), () => mocked.put('k', ''), () => mocked.increment('k')])
     await assert.rejects(call, /^Rejected: 507/);
   assert.deepEqual(responses, []);
@@ -605,9 +806,9 @@ async function own() {
 }
 
 const scenarios = {
-  keys, lost, count, shared, fair, connections, burst, types, tls, idle, cancel, election, own, exits, closes,
-  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, arguments: oldArguments,
-  begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits,
+  keys, lost, count, shared, fair, connections, counters, types, tls, idle, cancel, election, own, exits, closes,
+  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, credentials,
+  begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits, lock_lost: lockLost, keep_alive: keepAlive,
 };
 process.exitCode = 1; // Node.js also exits if a promise can never settle
 scenarios[argv[2]]().then(() => { process.exitCode = 0; });
