@@ -1,4 +1,5 @@
-/* service_events.h -- this member's recent elections, outages, membership changes and conditions. */
+/* service_events.h -- this member's recent elections, outages, membership changes and
+ * conditions. */
 #ifndef SERVER_SERVICE_SERVICE_EVENTS_H
 #define SERVER_SERVICE_SERVICE_EVENTS_H
 

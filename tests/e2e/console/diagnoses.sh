@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The console in Chromium, while an administrator changes its user's limits, permissions and password.
+# The console in Chromium, while its user's limits, permissions and password are changed.
 . "$(dirname "$0")/../lib.sh"
 begin 11
 use_memory
