@@ -14,6 +14,7 @@ console_files = \
 	src/console/dom.js \
 	src/console/download.js \
 	src/console/editor.js \
+	src/console/edits.js \
 	src/console/events_tab.js \
 	src/console/graphs.js \
 	src/console/health.js \

@@ -1,7 +1,8 @@
 // The difference between two values, line by line and then word by word. Whatever it leaves out is a
 // button that says so, and shows it.
-import {toText} from './bytes.js';
+import {fromText, shown, toText} from './bytes.js';
 import {button, el} from './dom.js';
+import {compare} from './edits.js';
 import {masked} from './mask.js';
 import {needsMask} from './secrets.js';
 import {indent, isJson, toHex} from './value.js';
@@ -9,13 +10,13 @@ import {count, number} from './words.js';
 
 /**
  * @typedef {import('./bytes.js').Bytes} Bytes
- * @typedef {{sign: '-' | '+' | ' ', text: string}} Line
+ * @typedef {import('./edits.js').Item} Line
  */
 
 const CONTEXT_LINES = 3, SHOWN_LINES = 100, EXPANDED_LINES = 2000;
 const CONTEXT_CHARACTERS = 80, SHOWN_CHARACTERS = 2000, EXPANDED_CHARACTERS = 200000;
 const WORD = /[\p{L}\p{N}._-]{1,40}|[^]/gu;
-const TABLE_CELLS_MAX = 1000000; // beyond that, the lines between the first and last change are all replaced
+const LINE_EDITS_MAX = 4000, WORD_EDITS_MAX = 200; // the time grows with their square
 
 /** @type {(values: (Bytes | null)[]) => string[][]} In one form for both. */
 function linesOf(values) {
@@ -26,48 +27,6 @@ function linesOf(values) {
     if (indented[0] !== indented[1]) forms = indented;
   }
   return forms.map((text, i) => values[i] === null ? [] : text.split('\n'));
-}
-
-/** @type {(a: string[], b: string[]) => [head: number, tail: number]} */
-function commonEnds(a, b) {
-  const most = Math.min(a.length, b.length);
-  let head = 0, tail = 0;
-  while (head < most && a[head] === b[head]) head++;
-  while (head + tail < most && a[a.length - 1 - tail] === b[b.length - 1 - tail]) tail++;
-  return [head, tail];
-}
-
-/** @type {(sign: Line['sign'], texts: string[]) => Line[]} */
-const signed = (sign, texts) => texts.map(text => ({sign, text}));
-
-/** @type {(a: string[], b: string[]) => Line[]} By their longest common subsequence. */
-function align(a, b) {
-  if ((a.length + 1) * (b.length + 1) > TABLE_CELLS_MAX) return [...signed('-', a), ...signed('+', b)];
-  const common = Array.from({length: a.length + 1}, () => new Uint16Array(b.length + 1));
-  for (let i = a.length - 1; i >= 0; i--)
-    for (let j = b.length - 1; j >= 0; j--)
-      common[i][j] = a[i] === b[j] ? common[i + 1][j + 1] + 1 : Math.max(common[i + 1][j], common[i][j + 1]);
-  /** @type {Line[]} */
-  const lines = [];
-  let i = 0, j = 0;
-  while (i < a.length && j < b.length) {
-    if (a[i] === b[j]) {
-      lines.push({sign: ' ', text: a[i++]});
-      j++;
-    } else if (common[i + 1][j] >= common[i][j + 1]) {
-      lines.push({sign: '-', text: a[i++]});
-    } else {
-      lines.push({sign: '+', text: b[j++]});
-    }
-  }
-  return [...lines, ...signed('-', a.slice(i)), ...signed('+', b.slice(j))];
-}
-
-/** @type {(a: string[], b: string[]) => Line[]} */
-function compare(a, b) {
-  const [head, tail] = commonEnds(a, b);
-  return [...signed(' ', a.slice(0, head)), ...align(a.slice(head, a.length - tail), b.slice(head, b.length - tail)),
-    ...signed(' ', a.slice(a.length - tail))];
 }
 
 /** @type {(label: string, kind: string, content: () => (Node | string)[]) => HTMLElement} */
@@ -119,7 +78,13 @@ function runsOf(words, sign) {
 function partsOf(line, other) {
   if (!other) return [line];
   const [old, fresh] = line.sign === '-' ? [line, other] : [other, line];
-  return runsOf(compare(old.text.match(WORD) ?? [], fresh.text.match(WORD) ?? []), line.sign);
+  return runsOf(compare(old.text.match(WORD) ?? [], fresh.text.match(WORD) ?? [], WORD_EDITS_MAX).items, line.sign);
+}
+
+/** @type {(text: string, isChanged: boolean) => string} In a change, it escapes a mark or joiner. */
+function visible(text, isChanged) {
+  const escaped = isChanged ? text.replace(/\p{Cf}/gu, character => shown(fromText(character))) : text;
+  return escaped.replace(/\r/g, '␍');
 }
 
 /** @type {(line: Line, other?: Line) => HTMLElement} */
@@ -127,7 +92,7 @@ function lineView(line, other) {
   const parts = partsOf(line, other), tag = /** @type {const} */ ({'-': 'del', '+': 'ins', ' ': 'div'})[line.sign];
   const view = el(tag, {'data-sign': line.sign === '-' ? '−' : line.sign});
   for (const part of parts) {
-    const text = part.text.replace(/\r/g, '␍');
+    const text = visible(part.text, part.sign !== ' ');
     if (part.sign === ' ') view.append(...endsOf(text));
     else view.append(el(parts.length > 1 ? 'mark' : 'span', '', ...beginningOf(text, SHOWN_CHARACTERS, 'changed')));
   }
@@ -150,7 +115,8 @@ function counterpartsIn(lines) {
 
 /** @type {(before: Bytes | null, after: Bytes | null) => HTMLElement} */
 function linesView(before, after) {
-  const [a, b] = linesOf([before, after]), lines = compare(a, b), counterparts = counterpartsIn(lines);
+  const [a, b] = linesOf([before, after]), {items: lines, isExact} = compare(a, b, LINE_EDITS_MAX);
+  const counterparts = counterpartsIn(lines);
   /** @param {number} i */
   const isNearChange = i =>
     lines.slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1).some(line => line.sign !== ' ');
@@ -178,7 +144,8 @@ function linesView(before, after) {
     return [...views, expander(label, 'changed', () => changes(next, EXPANDED_LINES))];
   }
 
-  return el('div', {class: 'diff', tabindex: -1}, ...changes(0, SHOWN_LINES));
+  const remark = !isExact && el('div', 'gap', 'So many lines differ that unchanged ones may be shown as replaced.');
+  return el('div', {class: 'diff', tabindex: -1}, remark, ...changes(0, SHOWN_LINES));
 }
 
 /** @type {(key: Bytes, before: Bytes | null, after: Bytes | null) => HTMLElement} null: the key does not exist. */

@@ -158,7 +158,7 @@ function conflictWarning(original, present, lastChange) {
 function otherValueView(original, {key, value}) {
   const whole = () => el('div', 'field', ...valueView(value, formsOf(value)[0]));
   return el('div', {id: 'other', class: 'field'},
-    original.etag !== 0 && el('p', '', 'Changed by others while you were editing:'),
+    original.etag !== 0 && el('p', '', 'Changed since you began to edit:'),
     original.etag !== 0 && diffView(key, original.value, value),
     el('details', 'differences', el('summary', '', 'The value that is stored now'),
       needsMask(key, value) ? masked(key, whole) : whole()));
@@ -176,7 +176,8 @@ function expiryNotes(original, {old, ttl}) {
   if (old.leaseTtl) return ['The key keeps its lease.'];
   const leaseIsGone = original.leaseTtl ? 'The key no longer has its lease, and does not get it back.' : '';
   const change = ttlChange(old.ttl, ttl);
-  if (ttl === 0) return [leaseIsGone, change, leaseIsGone || change ? 'The key will never expire.' : ''];
+  const wasPermanent = old.etag !== 0 && !leaseIsGone && !change;
+  if (ttl === 0) return [leaseIsGone, change, wasPermanent ? '' : 'The key will never expire.'];
   const verb = old.ttl ? 'restarts' : 'starts';
   return [leaseIsGone, change, `Saving ${verb} the TTL: the key will expire ${count(ttl, 'second')} later.`];
 }
@@ -263,15 +264,15 @@ export function editKey(pair, draft = pair.value, draftTtl = pair.ttl ?? pair.le
     await propose();
   }
 
-  /** @type {Write | null} */
-  let lastSent = null;
+  let mayBeSaved = false; // by an attempt without a response, with which the next one conflicts
 
-  /** @param {Write} write After a lost response, its retry conflicts with the first attempt. */
+  /** @param {Write} write */
   async function save(write) {
-    const {key} = write.old, isRetry = write === lastSent;
-    lastSent = write;
+    const {key} = write.old, isRetry = mayBeSaved;
+    mayBeSaved = true;
     if (!await writeKey(write.old, write.value, write.ttl)) {
       seen = await readPair(key);
+      mayBeSaved = false;
       if (!(isRetry && isResultOf(write, seen))) return showConflict();
     }
     dialog.finish(`Saved ${shown(key)}`);

@@ -22,7 +22,8 @@ import {readPair} from './writes.js';
  * @typedef {{revision: number, time: string, user?: string, client?: string, key: string,
  *   created: number, changed: number, deleted: number, expired: number}} Summary
  * @typedef {{value?: string, value_base64?: string, ttl?: number}} Valued
- * @typedef {Valued & {key: string, deleted?: boolean, previous?: Valued, previous_compacted?: boolean}} Change
+ * @typedef {Valued & {key: string, deleted?: boolean, previous?: Valued, previous_compacted?: boolean,
+ *   leased?: boolean, previous_leased?: boolean}} Change
  */
 
 const PAGE_REVISIONS = 50, PAGE_CHANGES = 10, OPEN_AT_FIRST = 3;
@@ -53,17 +54,23 @@ const restore = (key, old) => readPair(key).then(
   present => editKey(present, valueOf(old), present.etag === 0 ? old.ttl : undefined),
   error => toast(asFailure(error).message));
 
+/** @type {(change: Change) => import('./dom.js').Child[]} */
+function expiryNotes({deleted, ttl, previous, leased, previous_leased: wasLeased}) {
+  const notes = [!deleted && ttlChange(previous?.ttl, ttl), leased && !wasLeased && 'The key got a lease.',
+    wasLeased && !leased && 'The key had a lease, which restoring its value does not bring back.'];
+  return notes.map(note => note && el('p', '', note));
+}
+
 /** @param {Change} change */
 function changeView(change) {
   const key = decode(change.key), {previous} = change;
-  const expiry = !change.deleted && ttlChange(previous?.ttl, change.ttl);
   const before = previous ? valueOf(previous) : null, after = change.deleted ? null : valueOf(change);
   return el('div', 'change',
     el('div', 'row', el('a', {class: 'mono', href: link('keys', {key})}, shown(key)), el('span', 'spacer'),
       previous && mayWrite(key) && button('Restore old value…', () => restore(key, previous), 'quiet')),
     change.previous_compacted && el('p', 'soft', `The key was ${change.deleted ? 'deleted' : 'changed'}. ` +
       'etcd had compacted its old value, so an undo skips it.'),
-    (before !== null || after !== null) && diffView(key, before, after), expiry && el('p', '', expiry));
+    (before !== null || after !== null) && diffView(key, before, after), ...expiryNotes(change));
 }
 
 /**

@@ -69,12 +69,15 @@ function keyRowParts(place, item, revealed) {
   ];
 }
 
-/** @param {Place} place A member searches only after the prefix, but a user may type a longer name. */
-function soughtText({prefix, search}) {
-  if (!search) return undefined;
+/**
+ * A member searches only after the prefix, but a user may type a name with its directories.
+ * @type {(place: Place) => import('./route.js').Query}
+ */
+function searchQuery({prefix, search}) {
+  if (!search) return {prefix, folders: '1'};
   const ends = prefix.split('/').map((_, i, parts) => parts.slice(i).join('/'));
-  const repeated = ends.find(end => search.toLowerCase().startsWith(end.toLowerCase()));
-  return search.slice(repeated?.length);
+  const repeated = ends.find(end => end.includes('/') && search.toLowerCase().startsWith(end.toLowerCase()));
+  return repeated ? {prefix: prefix + search.slice(repeated.length)} : {prefix, contains: search};
 }
 
 /** @param {Place} place */
@@ -136,13 +139,12 @@ export function keysTab(root) {
 
   /** @type {(place: Place, signal: AbortSignal) => () => Promise<number>} As keyPanel. */
   function listLoader(place, signal) {
-    const {prefix, search, after} = place;
     /** @type {Set<Bytes>} */
     const revealed = new Set();
     let shownUpTo = Infinity;
     return async () => {
-      const response = await ask(readUrl('db/', {prefix, after, contains: soughtText(place),
-        folders: search ? undefined : '1', limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
+      const response = await ask(readUrl('db/', {...searchQuery(place), after: place.after,
+        limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
       /** @type {Page} */
       const page = parse(response.text);
       const folders = page.items.flatMap(item => 'folder' in item ? folderRow(place, decode(item.folder)) : []);

@@ -20,7 +20,7 @@ import {postToLeader} from './writes.js';
  */
 
 const CONFLICT = 409;
-const DIFF_KEYS = 20, NAMED_PREFIXES = 3, SAMPLED_KEYS = 1000;
+const DIFF_KEYS = 20, NAMED_PREFIXES = 3, PREFIXES_MAX = 100, PAGE_KEYS = 10000;
 
 /** Keys with a TTL are often locks, so the user must choose. No undo restores a key with a lease. */
 const TTL_CHOICES = {'Skip them': {'skip-ttl': '1'}, 'Undo them too': {'include-ttl': '1', 'skip-ttl': '1'}};
@@ -58,16 +58,25 @@ const planView = plan => [
   differences(plan.diff ?? [], totalOf(plan)),
 ];
 
-/**
- * The longest prefixes that cover the keys of a revision, one for each top directory. Of a very large
- * revision it sees both ends, which suffices for a deleted prefix and for a bulk write.
- * @type {(revision: string) => Promise<Bytes[]>}
- */
+/** @type {(names: Bytes[]) => Bytes[]} The longest prefix in each top directory, unless there are too many. */
+function prefixesCovering(names) {
+  const prefixes = [...Map.groupBy(names, name => name.split('/')[0]).values()].map(commonPrefixOf);
+  return prefixes.length > PREFIXES_MAX ? [commonPrefixOf(prefixes)] : prefixes;
+}
+
+/** @type {(revision: string) => Promise<Bytes[]>} They cover all keys of the revision. None: all keys. */
 async function prefixesOf(revision) {
-  const pages = await Promise.all([{keys: '1', limit: String(SAMPLED_KEYS)}, {summary: '1'}]
-    .map(form => ask(readUrl('history/', {revision, ...form}))));
-  const keys = pages.flatMap(page => parseLines(page.text)).flatMap(line => line.key ? [decode(line.key)] : []);
-  return [...Map.groupBy(keys, key => key.split('/')[0]).values()].map(commonPrefixOf);
+  /** @type {Bytes[]} */
+  let prefixes = [];
+  /** @type {string | undefined} */
+  let before;
+  do {
+    const page = await ask(readUrl('history/', {revision, keys: '1', limit: String(PAGE_KEYS), before}));
+    const lines = parseLines(page.text);
+    prefixes = prefixesCovering([...prefixes, ...lines.filter(line => line.key).map(line => decode(line.key))]);
+    before = lines.at(-1)?.next;
+  } while (before);
+  return prefixes.includes('') ? [] : prefixes;
 }
 
 /** @type {(parameters: Query) => Promise<Query>} The rollback that leads to the same state of the keys. */
@@ -119,7 +128,7 @@ function confirmUndo(title, parameters) {
   /** @param {Record<string, any>} refusal */
   function showChanged({changed, changed_keys: keys, to}) {
     fill(dialog.body, group(changed, keys, 'changed since'), to && !mayBeDone && el('div', 'field',
-      el('p', '', 'A rollback undoes the later changes, too. It shows a preview first.'),
+      el('p', '', 'A rollback also undoes all later changes to keys with the same prefix. It has a preview.'),
       el('div', 'row', offerRollback(to))));
     dialog.tell(mayBeDone ?
       notice('warn', el('b', '', 'The first attempt may have taken effect.'),

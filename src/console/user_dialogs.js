@@ -149,13 +149,16 @@ async function takeBack(name, granted, failure) {
 export function editPermissions({name, rights, roles}, changed) {
   const dialog = openDialog(`Permissions for ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
   const field = input('rights', rights.join(' '));
+  const own = new Set(rights); // and all that it has tried to grant; others may grant more meanwhile
 
   async function run() {
-    const wanted = permissionsIn(field), added = without(wanted, rights);
     const held = await permissionsOf(name); // an earlier attempt may have done a part
+    const wanted = permissionsIn(field), added = without(wanted, held);
+    for (const permission of added) own.add(permission);
     // The response has them as the list spells them: a permission in another spelling is not revoked.
     const granted = added.length > 0 ? (await post('grant', {name, rights: added})).rights : [];
-    const revoked = without(rights, [...wanted, ...granted]).filter(permission => held.includes(permission));
+    for (const permission of granted) own.add(permission);
+    const revoked = without(held, [...wanted, ...granted]).filter(permission => own.has(permission));
     try {
       const last = revoked.length > 0 ? await post('revoke', {name, rights: revoked}) : {};
       dialog.finish(last.notice ?? `Saved the permissions for ${nameOf(name)}`);

@@ -62,6 +62,8 @@ static void append_previous(struct history_response *h)
     jsonl_append_head(h->out, &previous);
     end_record(h, &previous);
     h->out->size--; /* the line goes on */
+    if (previous.lease != 0)
+        json_text_flag(h->out, "previous_leased", true);
 }
 
 static void append_change(struct history_response *h)
@@ -74,6 +76,8 @@ static void append_change(struct history_response *h)
         json_text_flag(h->out, "previous_compacted", true);
     else if (h->query.with_previous && record_exists(&change->previous))
         append_previous(h);
+    if (change->record.lease != 0)
+        json_text_flag(h->out, "leased", true);
     switch (change->kind) {
     case KEY_SET:
         end_record(h, &change->record);

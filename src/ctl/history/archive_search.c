@@ -116,10 +116,14 @@ static void append_change(struct archive_search *s, const struct search_row *row
         bytes_append_text(out, ",\"previous\":");
         jsonl_append(out, &s->previous.record);
         out->size--; /* the line goes on */
+        if (s->previous.record.lease != 0)
+            bytes_append_text(out, ",\"previous_leased\":true");
     } else if (row->source != PREVIOUS_NONE) {
         bytes_append_text(out, ",\"previous_compacted\":true");
         s->unknown_previous++;
     }
+    if (change->record.lease != 0)
+        bytes_append_text(out, ",\"leased\":true");
     if (change->is_deletion)
         bytes_printf(out, ",\"deleted\":true%s}\n", change->is_expiry ? ",\"expired\":true" : "");
     else

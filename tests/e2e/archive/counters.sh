@@ -21,5 +21,7 @@ done
 save real
 eventually "the increments are archived" 20 has_archived "$revision"
 check "the archive rebuilds the counters" rebuilds real -revision "$revision"
+equals "its history equals that of the cluster" "$(ctl history leased -json)" \
+    "$(while_paused ctl history leased -json -archive "$archive")"
 end_archiver TERM
 finish

@@ -97,6 +97,34 @@ def everything_can_be_expanded():
     submit("")
 
 
+def distant_changes():
+    old = [f"line {i}" for i in range(5000)]
+    for separator, changed in ("\n", "#review ins"), (",", "#review ins mark"):
+        members.put("d/far", "\ufeff" + separator.join(old))
+        edit("d/far", separator.join([*old[:-1], "last"]))
+        click("Save…")
+        shows(changed, "last$")
+        assert len(text(changed)) < 20 and text("#review del").startswith(r"\xef\xbb\xbf")
+        submit("")
+
+
+def edits_are_shortest():
+    """All pairs of short lists, against the textbook's table."""
+    wrong = script("""const lists = [[]];
+        for (const list of lists) if (list.length < 5) lists.push(...[...'abc'].map(c => [...list, c]));
+        const distance = (a, b) => a.reduce((row, x, i) => b.reduce((next, y, j) =>
+            [...next, x === y ? row[j] : 1 + Math.min(row[j + 1], next[j])], [i + 1]),
+            [0, ...b.map((_, j) => j + 1)]).at(-1);
+        const without = (items, sign) => items.filter(item => item.sign !== sign);
+        const text = items => items.map(item => item.text).join();
+        return import(new URL('ui/edits.js', location.href)).then(({compare}) => lists.flatMap(a => lists.filter(b => {
+            const {items} = compare(a, b, 10);
+            return text(without(items, '+')) !== a.join() || text(without(items, '-')) !== b.join() ||
+                without(items, ' ').length !== distance(a, b);
+        }).map(b => [a, b])).slice(0, 3));""")
+    assert not wrong, wrong
+
+
 # ---- undo ----
 
 def open_undo(prefix, pattern, position=1):
@@ -107,6 +135,14 @@ def open_undo(prefix, pattern, position=1):
 
 
 def rollback_after_a_later_change():
+    members.put_many([f"{top}/{i:05}" for top in "az" for i in range(6000)] + ["m/x"])
+    members.put("m/x", "later")
+    open_undo("m/", "created", 2)
+    shows("dialog .body button", "^Roll back to revision")
+    expand("dialog .body button")
+    shows("dialog", "12,001 keys will be deleted")
+    click("Cancel")
+
     members.put_many([f"u/{name}" for name in "abc"] + ["unrelated"])
     members.curl("/db/?prefix=u/", "-X", "DELETE")
     before = lines_of("/history/?prefix=u/&limit=1")[0]["etag"] - 1
@@ -175,10 +211,19 @@ def slow_writes():
     members.put("s/slow", "old")
     edit("s/slow", "new")
     submit("Saving makes")
+    lose_response("txn")
+    submit("The outcome is unknown")
+    click("Back")
+    submit("Saving makes")
+    click("Save", "dialog")
+    eventually("it is no conflict", lambda: not has("dialog"))
+
+    edit("s/slow", "newer")
+    submit("Saving makes")
     hold_request("txn")
     click("Save", "dialog")
     cannot_leave_until_released()
-    shows("#panel .value", "new")
+    shows("#panel .value", "newer")
     click("Delete", "#panel")
     hold_request("txn")
     click("Delete", "dialog")
@@ -215,8 +260,9 @@ def failed_save_of_permissions():
     assert rights_of("lost") == ["read:a/"]
     lose_response("users/revoke")
     submit("this part was saved: the grant of read:b/")
+    enter("#rights", "read:a/")
     submit("")
-    assert rights_of("lost") == ["read:b/"]
+    assert rights_of("lost") == ["read:a/"]
 
 
 def token_stays():
@@ -277,14 +323,17 @@ def lease_ends_during_an_edit():
     assert "keeps its lease" not in text("dialog")
     submit("")
     assert line_of("e/held").items() >= {"value": "mine", "ttl": 600}.items()
+    visit(members.urls["b"] + "/ui#/history?key=e/held")
+    shows("#revisions", "The key had a lease.*The key got a lease")
 
 
 # ---- searches ----
 
 def searches():
     long_name = "shop/orders/" + "x" * 150
-    members.put_many(["shop/orders/o1234", "shop/orders/o99", long_name + "-one", long_name + "-two"])
-    for typed in "shop/orders/o1234", "Orders/o123", "o1234":
+    members.put_many(["shop/orders/o1234", "shop/orders/o99", "shop/orders/promo1234",
+                      long_name + "-one", long_name + "-two"])
+    for typed in "shop/orders/o1234", "Orders/o123":
         visit(members.urls["b"] + "/ui#/keys?prefix=shop/orders/")
         shows("#list", "o99")
         enter("#search", typed + ENTER)
@@ -295,12 +344,12 @@ def searches():
 
     second = datetime.datetime.fromisoformat(lines_of("/history/?prefix=shop/&limit=1")[0]["time"][:19] + "+00:00")
     go("#/history?prefix=shop/")
-    shows(NEWEST, "4 created")
+    shows(NEWEST, "5 created")
     script("for (const id of ['since', 'until']) document.getElementById(id).value = arguments[0]",
            second.astimezone().strftime("%Y-%m-%dT%H:%M:%S"))
     click("Show", "form")
     eventually("the address has the times", lambda: "until=" in script("return location.hash"))
-    shows(NEWEST, "4 created")
+    shows(NEWEST, "5 created")
 
 
 # ---- the end of a session ----
@@ -332,6 +381,8 @@ with browser():
     visit(members.urls["b"] + "/ui")
     conflict_in_a_long_line()
     everything_can_be_expanded()
+    distant_changes()
+    edits_are_shortest()
     rollback_after_a_later_change()
     lost_response_to_an_undo()
     undo_asks_about_ttls()
