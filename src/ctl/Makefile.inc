@@ -305,7 +305,8 @@ raftctl_SOURCES = \
 	src/ctl/users/rotation_use.h \
 	src/ctl/users/user.c \
 	src/ctl/users/user.h \
-	src/ctl/users/user_list.c
+	src/ctl/users/user_list.c \
+	src/ctl/users/user_passwd.c
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(LZ4_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
 	$(PCRE2_LIBS) $(YAML_LIBS)

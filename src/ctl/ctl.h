@@ -48,6 +48,7 @@ int run_user_add(struct ctl *ctl);      /* user.c */
 int run_user_change(struct ctl *ctl);   /* user.c */
 int run_user_rotate(struct ctl *ctl);   /* user.c */
 int run_user_limit(struct ctl *ctl);    /* user.c */
+int run_user_passwd(struct ctl *ctl);   /* user_passwd.c */
 int run_auth_enable(struct ctl *ctl);   /* user.c */
 int run_auth_disable(struct ctl *ctl);  /* user.c */
 int run_auth_status(struct ctl *ctl);   /* user.c */

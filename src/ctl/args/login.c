@@ -58,7 +58,7 @@ void login_read_password(const struct subcommand *s, const struct user_input *ty
         return;
     client->password_file = typed->values[OPTION_PASSWORD_FILE];
     if (client->password_file != NULL)
-        password_read(client->password_file, client->password);
+        password_read(client->password_file, "the file in -password-file", client->password);
     else if (password_can_prompt())
         password_prompt(client->user, client->password);
     else

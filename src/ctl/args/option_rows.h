@@ -102,6 +102,9 @@ OPTION(OPTION_RCLONE_CONFIG, KIND_WORD, rclone_config, "rclone-config", "FILE",
 OPTION(OPTION_ARCHIVER, KIND_WORD, archive_host, "archiver", "HOST", .text = "run raftctl archive on this machine")
 OPTION(OPTION_FINISH, KIND_FLAG, finish, "finish", .text = "revoke the old token")
 OPTION(OPTION_CANCEL, KIND_FLAG, cancel, "cancel", .text = "revoke the new token instead")
+OPTION(OPTION_NEW_PASSWORD_FILE, KIND_TEXT, new_password_file, "new-password-file", "FILE",
+       .text = "read the new password from FILE; default: prompt")
+OPTION(OPTION_REMOVE, KIND_FLAG, remove, "remove", .text = "remove the password")
 OPTION(OPTION_REQUESTS, KIND_COUNT, requests, "requests", "N", .text = "requests per second; 0 means unlimited")
 OPTION(OPTION_WRITE_BYTES, KIND_SIZE, write_bytes, "write-bytes", "SIZE",
        .text = "bytes written per second, such as 1M")

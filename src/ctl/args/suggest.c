@@ -26,7 +26,7 @@ static const struct {
     {"user del", "user remove"},
     {"user delete", "user remove"},
     {"user checks", "auth"},
-    {"user passwd", "user rotate"},
+    {"user password", "user passwd"},
     {"user grant-role", "user grant"},
     {"user revoke-role", "user revoke"},
     {"user enable", "auth enable"},

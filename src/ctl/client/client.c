@@ -293,9 +293,12 @@ static bool is_unmet(const struct request *r, const struct http_response *respon
     return response->status == HTTP_PRECONDITION_FAILED;
 }
 
-/* With 503 and 507 a member promises that it has written nothing. */
+/* With 503 and 507 a member promises that it has written nothing. But etcd's API also has the
+ * status 503 for a timeout. */
 static bool may_have_been_applied(const struct http_response *response)
 {
+    if (view_starts_with(view_of_text(response->code), view_of_text("etcdserver: request timed out")))
+        return true;
     if (response->status == HTTP_UNAVAILABLE || response->status == HTTP_INSUFFICIENT_STORAGE)
         return false;
     return response->contact == CONTACT_LOST || response->status >= HTTP_INTERNAL_ERROR;

@@ -219,6 +219,7 @@ static void read_error(const struct transfer *t, struct http_response *response)
     snprintf(response->cause, sizeof response->cause, "%s", header(t, "Raftd-Cause"));
     struct view line = text_cut(&message, '\n');
     (void)text_skip(&line, "raftd: ");
+    (void)text_skip(&line, "etcdserver: ");
     response->why = visible_message(line); /* it may quote a user's text */
 }
 

@@ -112,9 +112,9 @@ static void exit_unless_read(enum line outcome, const char *source)
 }
 
 /* The path is not shown, because it may be the password, given by mistake. */
-void password_read(const char *path, char password[PASSWORD_SIZE])
+void password_read(const char *path, const char *source, char password[PASSWORD_SIZE])
 {
-    exit_unless_read(read_file(path, password), "the file in -password-file");
+    exit_unless_read(read_file(path, password), source);
 }
 
 enum token_change password_reread(const char *path, char password[PASSWORD_SIZE])
@@ -133,6 +133,10 @@ enum token_change password_reread(const char *path, char password[PASSWORD_SIZE]
 }
 
 /* ---- the terminal ---- */
+
+struct prompt {
+    const char *subject, *user;
+};
 
 bool password_can_prompt(void)
 {
@@ -157,7 +161,7 @@ static bool await_line(int terminal, const sigset_t *signals)
 
 /* Signals stay blocked while echo is off, and take their usual effect afterwards. Returns false if
  * the process has survived one, as after Ctrl-Z. */
-static bool prompt_once(int terminal, const char *user, char password[PASSWORD_SIZE], enum line *outcome)
+static bool prompt_once(int terminal, struct prompt prompt, char password[PASSWORD_SIZE], enum line *outcome)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
     struct termios original, silent;
@@ -177,7 +181,7 @@ static bool prompt_once(int terminal, const char *user, char password[PASSWORD_S
     silent.c_lflag &= ~(tcflag_t)(ECHO | ECHONL);
     if (tcsetattr(terminal, TCSANOW, &silent) != 0)
         err(EXIT_LOCAL_ERROR, "cannot prompt for a password");
-    dprintf(terminal, "Password for %s: ", user);
+    dprintf(terminal, "%s for %s: ", prompt.subject, prompt.user);
     const bool has_line = await_line(terminal, &signals);
     if (has_line)
         *outcome = read_line(terminal, TEXT_FILE_OR_BYTES, password); /* in any locale */
@@ -188,16 +192,33 @@ static bool prompt_once(int terminal, const char *user, char password[PASSWORD_S
     return has_line;
 }
 
-void password_prompt(const char *user, char password[PASSWORD_SIZE])
+static void prompt_for_line(struct prompt prompt, char password[PASSWORD_SIZE])
 {
     const int terminal = open(TERMINAL, O_RDWR | O_CLOEXEC);
     enum line outcome = LINE_EMPTY;
 
     if (terminal < 0)
         err(EXIT_LOCAL_ERROR, "cannot prompt for a password");
-    while (!prompt_once(terminal, user, password, &outcome))
+    while (!prompt_once(terminal, prompt, password, &outcome))
         continue;
     if (outcome != LINE_EMPTY) /* etcd allows an empty password */
         exit_unless_read(outcome, "the terminal");
     close(terminal);
+}
+
+void password_prompt(const char *user, char password[PASSWORD_SIZE])
+{
+    prompt_for_line((struct prompt){"Password", user}, password);
+}
+
+void password_prompt_new(const char *user, char password[PASSWORD_SIZE])
+{
+    char repeated[PASSWORD_SIZE] = "";
+
+    prompt_for_line((struct prompt){"New password", user}, password);
+    if (password[0] == '\0')
+        exit_unless_read(LINE_EMPTY, "the terminal");
+    prompt_for_line((struct prompt){"Repeat the new password", user}, repeated);
+    if (strcmp(password, repeated) != 0)
+        errx(EXIT_USAGE, "the passwords do not match");
 }

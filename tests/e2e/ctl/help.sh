@@ -42,7 +42,7 @@ add kv4|members add
 users|user
 user remvoe web|user remove
 user delete web|user remove
-user passwd web|user rotate
+user password web|user passwd
 auth on|auth enable
 user checks off|auth
 -h|-help
@@ -103,6 +103,7 @@ prepare() {
     *' members demote '*) start 3 -name kv3 && eventually "the member is back" 20 is_whole ;;
     *' init offsite '*) echo '[s3]' >rclone.conf && echo age1example >raftd-cluster/recipients ;;
     *' members lead '*) eventually "the learner has its vote" 20 is_whole ;;
+    *' user passwd '*) echo example >web.password ;;
     *' auth enable '*) ctl user add ops admin -out ops.token 2>/dev/null ;;
     esac
 }

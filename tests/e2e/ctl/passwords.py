@@ -68,3 +68,20 @@ for keys, status in ("half\x03", -signal.SIGINT), ("\x04", 2), ("wrong\n", 2):
 p = Prompt("get", "typed")
 p.process.terminate()
 p.ends(-signal.SIGTERM)
+
+
+def new_password(first, second, status):
+    p = Prompt("user", "passwd", "ops")
+    p.type(password + "\n")
+    p.expect(b"\r\nNew password for ops: ")
+    p.type(first + "\n")
+    if second is not None:
+        p.expect(b"\r\nRepeat the new password for ops: ")
+        p.type(second + "\n")
+    p.ends(status)
+
+
+# passwords.sh checks that only the first of these has an effect.
+new_password("typed twíce", "typed twíce", 0)
+new_password("one", "another", 64)
+new_password("", None, 64)

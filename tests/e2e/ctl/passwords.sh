@@ -99,6 +99,7 @@ with "$password" gives 0 '^3$' -user root get a
 
 check "the prompt hides the password, and restores the terminal" \
     /usr/bin/python3 "$top/tests/e2e/ctl/passwords.py" "$raftctl" "$password"
+with "typed twíce" gives 0 '^3$' -user ops get a
 
 # ---- other programs ----
 

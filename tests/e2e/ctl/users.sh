@@ -170,7 +170,7 @@ add|{"name":"a%00"}|400 .*1 to 200 bytes
 add|{"name":"$(printf %0201d 0)"}|400 .*1 to 200 bytes
 add|{"name":"c","right":"read"}|400 .*did you mean rights
 add|{"name":"c","rights":[1]}|400 .*"rights"
-add|{"name":"c","password":"p"}|400 .*etcdctl user add
+add|{"name":"c","password":"p"}|400 .*raftctl user passwd or etcdctl user add
 grant|{"name":"web"}|400 .*"rights"
 limit|{"name":"web","requests":-1}|400 .*"requests"
 limit|{"name":"web"}|400 .*give
