@@ -29,6 +29,7 @@ console_files = \
 	src/console/main.js \
 	src/console/mask.js \
 	src/console/members.js \
+	src/console/password_dialog.js \
 	src/console/recent.js \
 	src/console/route.js \
 	src/console/samples.js \

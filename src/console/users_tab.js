@@ -2,6 +2,7 @@
 import {HOME, askJson, asFailure, pause} from './api.js';
 import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {leader} from './members.js';
+import {editPassword} from './password_dialog.js';
 import {user as self} from './session.js';
 import {table} from './table.js';
 import {addUser, editLimits, editPermissions, endToken, nameOf, removeUser, rotate,
@@ -62,6 +63,7 @@ function actionsOf(user, changed) {
   return el('div', 'row',
     isChangeable && action('Permissions', editPermissions),
     !user.hidden && action('Limits', editLimits),
+    isChangeable && action('Password', editPassword),
     isChangeable && !isRotating && action('Rotate', rotate),
     isChangeable && isRotating && action('Revoke old token', endToken('old')),
     isChangeable && isRotating && action('Revoke new token', endToken('new')),
@@ -93,7 +95,8 @@ function report(all, sought, changed) {
     el('section', {class: 'card', 'aria-label': 'Users'},
       found.length > 0 ? userTable(all, found.slice(0, ROWS_MAX), changed) : none,
       found.length > ROWS_MAX && el('p', 'soft', `${ROWS_MAX} of ${number(found.length)}: search for the others.`)),
-    all.file && el('p', 'soft', 'For users from the users file (-users), only rate limits can be changed here.'),
+    all.file && el('p', 'soft',
+      'Users from the users file (-users) have no passwords, and only their rate limits can be changed here.'),
   ];
 }
 

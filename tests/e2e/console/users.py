@@ -1,8 +1,9 @@
 """The tab Users. Run by users.sh."""
 import json
+import os
 import subprocess
 
-from harness import ENTER, Cluster, browser, click, enter, eventually, fits, has, script, shows, submit, visit
+from harness import ENTER, Cluster, browser, click, enter, eventually, fits, has, raftd, script, shows, submit, visit
 
 members = Cluster()
 TABLE = "[aria-label='Users']"
@@ -127,6 +128,55 @@ def passwords(ops):
     as_ops("user/delete", name="zoë:1")
 
 
+def set_password(name, password):
+    act("Password", name)
+    enter("#new-password", password)
+    enter("#repeated-password", password)
+
+
+def logs_in(name, password):
+    """With raftctl, at the leader."""
+    command = [os.path.dirname(raftd) + "/raftctl", "-servers", members.urls["a"], "-user", name, "user", "list"]
+    return subprocess.run(command, env={"RAFTCTL_PASSWORD": password}, capture_output=True, check=False).returncode == 0
+
+
+def setting_passwords(ops):
+    name, first, second = "zoë@shop", " pä:ß \"\\€ ", "second"
+    add(name, "admin")
+    set_password(name, first)
+    fits("password")
+    enter("#repeated-password", "another")
+    submit("do not match")
+    enter("#repeated-password", first)
+    submit("")
+    shows(TABLE, "token, password")
+    assert logs_in(name, first)
+
+    click("Sign out")
+    log_in(name, first)
+    set_password(name, second)
+    shows("dialog", "you will have to sign in again")
+    submit("")
+    log_in(name, second)
+    shows("#user", "^" + name)
+    assert not logs_in(name, first)
+
+    click("Sign out")
+    enter("#token", ops + ENTER)
+    set_password(name, "x" * 73)
+    submit("exceeds 72 bytes")
+    click("Remove password…", "dialog")
+    shows("dialog", "Remove the password of " + name)
+    submit("")
+    shows(TABLE, r"token\s+admin")
+    assert not logs_in(name, second)
+
+    members.curl("/v3/auth/user/add", "-u", ":" + ops, data=b'{"name":"certified","options":{"no_password":true}}')
+    set_password("certified", second)
+    submit("cannot have a password")
+    click("Cancel", "dialog")
+
+
 def own_user():
     act("Remove", "ops")
     submit("would lock you out")
@@ -146,4 +196,5 @@ with browser():
     enabling_auth(web_token, ops_token)
     changes(web_token)
     passwords(ops_token)
+    setting_passwords(ops_token)
     own_user()
