@@ -44,7 +44,7 @@ outside='
 pthread.h:  src/net/certificate_rules.c src/net/http_call.c src/net/peer_tls.c src/server/node.h src/cmd/main.c src/dev/* src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/kv/queue/queue_index.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/memory.h src/front/pool.h src/front/workers.c src/auth/users.c src/auth/users_expiry.c src/auth/users_logins.c src/auth/users_private.h src/auth/accounts.c
 civetweb.h: src/front/workers.c src/dev/lesson_server.c
 nghttp2/nghttp2.h: src/front/http2.c
-jansson.h:  src/ctl/* src/api_common/response.h src/api/* src/etcd/* src/cmd/main.c src/cmd/preflight/members.c src/dev/* src/server/join/etcd_peer.c src/server/join/join.c src/server/join/takeover_report.c src/etcd_files/etcd_membership.c src/server/service/service_json.h
+jansson.h:  src/base/json_events.c src/ctl/* src/api_common/response.h src/api/* src/etcd/* src/cmd/main.c src/cmd/preflight/members.c src/dev/* src/server/join/etcd_peer.c src/server/join/join.c src/server/join/takeover_report.c src/etcd_files/etcd_membership.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 yaml.h:     src/base/yaml_syntax.c src/cmd/as_etcd/config_file.c src/ctl/import/yaml.c
 pcre2.h:    src/ctl/key_sets/sensitive.c

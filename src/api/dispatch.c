@@ -110,6 +110,11 @@ static bool needs_worker(const struct exchange *x)
     return !http_request_reads(x->request) && http_body_is_pending(x->request);
 }
 
+static bool checks_syntax(const struct exchange *x)
+{
+    return x->action->handle == api_syntax_check || x->action->handle == api_syntax_check_yaml;
+}
+
 /* The most that the handler keeps of a body; 0: little, or it serves one request at a time. */
 static uint64_t kept_body_max(const struct exchange *x)
 {
@@ -117,7 +122,7 @@ static uint64_t kept_body_max(const struct exchange *x)
         return TXN_BYTES_MAX;
     if (x->type == FAMILY_BULK)
         return (uint64_t)BULK_BATCHES * BULK_BATCH_BYTES + x->api->options.max_value_size;
-    if (x->type == FAMILY_SET || x->action->handle == api_syntax_check_yaml)
+    if (x->type == FAMILY_SET || checks_syntax(x))
         return x->api->options.max_value_size;
     return 0;
 }

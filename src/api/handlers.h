@@ -7,6 +7,7 @@
 
 exchange_callback api_kv_get, api_kv_write;
 exchange_callback api_ttl_get;
+exchange_callback api_syntax_check;
 exchange_callback api_syntax_check_yaml;
 exchange_callback api_listing_get;
 exchange_callback api_sizes_get;

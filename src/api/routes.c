@@ -125,6 +125,8 @@ static const struct route raftd_list[] = {
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .thread = IN_LOOP, .type = FAMILY_TXN,
          .parameters = "prefix, seen, dry-run, growth"}}},
+    {"/syntax", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_syntax_check, FOR_USER, .thread = IN_WORKER, .parameters = "format"}}},
     {"/syntax/yaml", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_syntax_check_yaml, FOR_USER, .thread = IN_WORKER}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {

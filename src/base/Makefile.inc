@@ -34,6 +34,8 @@ libbase_a_SOURCES = \
 	src/base/failpoint.h \
 	src/base/histogram.c \
 	src/base/histogram.h \
+	src/base/json_events.c \
+	src/base/json_events.h \
 	src/base/limits.h \
 	src/base/line_file.c \
 	src/base/line_file.h \
@@ -53,6 +55,8 @@ libbase_a_SOURCES = \
 	src/base/options.h \
 	src/base/pem.c \
 	src/base/pem.h \
+	src/base/plain_text.c \
+	src/base/plain_text.h \
 	src/base/prefix_table.c \
 	src/base/prefix_table.h \
 	src/base/profile.c \
@@ -66,6 +70,8 @@ libbase_a_SOURCES = \
 	src/base/site.h \
 	src/base/stopwatch.c \
 	src/base/stopwatch.h \
+	src/base/template.c \
+	src/base/template.h \
 	src/base/text.c \
 	src/base/text.h \
 	src/base/text_file.c \
@@ -80,6 +86,8 @@ libbase_a_SOURCES = \
 	src/base/upload_destination.h \
 	src/base/upload_retries.c \
 	src/base/upload_retries.h \
+	src/base/value_syntax.c \
+	src/base/value_syntax.h \
 	src/base/yaml_syntax.c \
 	src/base/yaml_syntax.h
 if YIELDS

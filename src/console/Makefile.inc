@@ -21,7 +21,6 @@ console_files = \
 	src/console/history_tab.js \
 	src/console/icon.svg \
 	src/console/index.html \
-	src/console/json_fault.js \
 	src/console/key_facts.js \
 	src/console/key_panel.js \
 	src/console/keys_tab.js \

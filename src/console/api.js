@@ -11,7 +11,7 @@ const TIMEOUT_MS = 35000; // a member ends a listing after 30 s
 
 /**
  * @typedef {object} Options
- * @property {string} [body] It makes the request a POST.
+ * @property {string | Uint8Array<ArrayBuffer>} [body] It makes the request a POST.
  * @property {string} [accept]
  * @property {boolean} [needsLeader] HOME then forwards it; by default, if it is a POST.
  * @property {RequestCache} [cache]

@@ -3,14 +3,13 @@ import {folderOf, fromArray, fromHex, fromText, shown, toText, typed} from './by
 import {openDialog} from './dialog.js';
 import {diffView} from './diff.js';
 import {button, choice, el, fill, notice} from './dom.js';
-import {jsonFault} from './json_fault.js';
 import {lastChangeOf, ttlChange} from './key_facts.js';
 import {dots, maskButton, masked} from './mask.js';
 import {go} from './route.js';
 import {needsMask} from './secrets.js';
 import {mayWrite, user} from './session.js';
 import {findProblem} from './syntax.js';
-import {formsOf, indent, isJson, looksLikeJson, toHex, valueView} from './value.js';
+import {formsOf, indent, isJson, toHex, valueView} from './value.js';
 import {count, size} from './words.js';
 import {readPair, writeKey} from './writes.js';
 
@@ -41,7 +40,7 @@ function asEditableText(value) {
  * @property {() => Bytes | null} read null: the hexadecimal digits are invalid.
  * @property {() => boolean} isMasked
  * @property {() => void} focus
- * @property {() => void} selectFault Selects the first JSON syntax error.
+ * @property {(line: number) => void} goToLine Puts the cursor at its beginning. The first line is 1.
  */
 
 /** @type {(pair: Pair, initial: Bytes) => ValueField} */
@@ -59,11 +58,9 @@ function valueField(pair, initial) {
   const read = () => form === 'Hex' ? fromHex(area.value) : fromText(area.value.replace(/\n/g, lineEnd));
 
   function describe() {
-    const value = read(), mayBeJson = form === 'Text' && looksLikeJson(area.value);
+    const value = read();
     if (value === null) return 'Each byte needs two hexadecimal digits.';
-    if (!mayBeJson) return size(value.length);
-    const fault = jsonFault(area.value);
-    return `${size(value.length)}, ${fault === null ? 'valid JSON' : `not JSON: ${fault.message}`}`;
+    return size(value.length) + (form === 'Text' && isJson(area.value) ? ', valid JSON' : '');
   }
 
   function draw() {
@@ -89,9 +86,11 @@ function valueField(pair, initial) {
     toggleMask();
   }
 
-  function selectFault() {
-    const fault = form === 'Text' && jsonFault(area.value);
-    if (fault) area.setSelectionRange(fault.offset, fault.offset + 1);
+  /** @param {number} line */
+  function goToLine(line) {
+    if (form !== 'Text') return;
+    const offset = area.value.split('\n', line - 1).reduce((sum, text) => sum + text.length + 1, 0);
+    area.setSelectionRange(offset, offset);
   }
 
   /** @type {(value: Bytes, wanted: 'Text' | 'Hex') => void} */
@@ -129,15 +128,15 @@ function valueField(pair, initial) {
   area.oninput = draw;
   load(initial, 'Text');
   const element = el('div', 'field', tools, isMasked ? cover : area, hint, file);
-  return {element, read, isMasked: () => isMasked, focus, selectFault};
+  return {element, read, isMasked: () => isMasked, focus, goToLine};
 }
 
 /** @type {(problem: Problem, field: ValueField) => HTMLElement} */
-function syntaxWarning({heading, message, isCertain}, field) {
-  if (!isCertain) return notice('warn', el('b', '', heading), el('p', '', message));
+function syntaxWarning({heading, message, line}, field) {
+  if (line === 0) return notice('warn', el('b', '', heading), el('p', '', message));
   // A position would hint at the length of a masked value.
   const detail = field.isMasked() ? 'Go back and show the value to see the error.'
-    : `The new value is invalid: ${message}.`;
+    : `The new value is invalid at line ${line}: ${message}.`;
   return notice('bad', el('b', '', heading), el('p', '', detail));
 }
 
@@ -166,7 +165,7 @@ function otherValueView(original, {key, value}) {
 
 /** @type {(original: Pair, write: Write) => string} */
 function confirmLabel(original, write) {
-  if (write.problem?.isCertain) return `Save invalid ${write.problem.format}`;
+  if (write.problem?.line) return `Save invalid ${write.problem.format}`;
   if (write.old.etag === original.etag) return 'Save';
   return write.old.etag === 0 ? 'Recreate' : 'Overwrite';
 }
@@ -225,7 +224,7 @@ export function editKey(pair, draft = pair.value, draftTtl = pair.ttl ?? pair.le
     dialog.tell(null);
     dialog.cancel.textContent = write ? 'Back' : 'Cancel';
     dialog.submit.textContent = write ? confirmLabel(pair, write) : 'Save…';
-    dialog.submit.className = write?.problem?.isCertain ? 'danger' : 'primary';
+    dialog.submit.className = write?.problem?.line ? 'danger' : 'primary';
   }
 
   /** @param {Write} write */
@@ -241,7 +240,7 @@ export function editKey(pair, draft = pair.value, draftTtl = pair.ttl ?? pair.le
     const write = pending;
     if (!write) return false;
     showStep(null);
-    if (write.problem?.format === 'JSON') field.selectFault();
+    if (write.problem?.line) field.goToLine(write.problem.line);
     field.focus();
     return true;
   }

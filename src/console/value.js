@@ -1,7 +1,6 @@
 // A value as JSON, text or hexadecimal digits.
 import {hexOf, toText} from './bytes.js';
 import {el} from './dom.js';
-import {jsonFault} from './json_fault.js';
 import {size} from './words.js';
 
 /**
@@ -14,10 +13,14 @@ const HEX_ROW_BYTES = 16;
 const INDENT_MAX = 40;
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\s*]|{\s*}|[^\s"{}[\],:]+|\S/g;
 
-/** @param {string} text */
-export const looksLikeJson = text => /^\s*[{[]/.test(text);
-/** @param {string} text Only an object or an array counts. */
-export const isJson = text => looksLikeJson(text) && jsonFault(text) === null;
+/** @param {string} text Only an object or an array counts, and only in standard JSON. */
+export function isJson(text) {
+  try {
+    return /^\s*[{[]/.test(text) && Boolean(JSON.parse(text));
+  } catch {
+    return false;
+  }
+}
 
 /**
  * It moves only blanks. JSON.parse and stringify would round large numbers and drop repeated names.

@@ -184,14 +184,10 @@ raftctl_SOURCES = \
 	src/ctl/io/exit_status.h \
 	src/ctl/io/grid.c \
 	src/ctl/io/grid.h \
-	src/ctl/io/json_events.c \
-	src/ctl/io/json_events.h \
 	src/ctl/io/key_names.c \
 	src/ctl/io/key_names.h \
 	src/ctl/io/output.c \
 	src/ctl/io/output.h \
-	src/ctl/io/plain_text.c \
-	src/ctl/io/plain_text.h \
 	src/ctl/io/progress.c \
 	src/ctl/io/progress.h \
 	src/ctl/io/shell.c \
@@ -233,8 +229,6 @@ raftctl_SOURCES = \
 	src/ctl/key_sets/siblings.h \
 	src/ctl/key_sets/syntax.c \
 	src/ctl/key_sets/syntax.h \
-	src/ctl/key_sets/template.c \
-	src/ctl/key_sets/template.h \
 	src/ctl/key_sets/undo_offer.c \
 	src/ctl/key_sets/undo_offer.h \
 	src/ctl/keys/copy.c \

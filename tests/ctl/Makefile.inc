@@ -32,8 +32,7 @@ tests_ctl_test_status_advice_SOURCES = tests/ctl/test_status_advice.c src/ctl/cl
 tests_ctl_test_status_advice_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_syntax
 tests_ctl_test_syntax_SOURCES = tests/ctl/test_syntax.c src/ctl/args/consent.c src/ctl/args/problem.c \
-	src/ctl/io/json_events.c src/ctl/io/output.c src/ctl/io/plain_text.c src/ctl/key_sets/syntax.c \
-	src/ctl/key_sets/template.c
+	src/ctl/io/output.c src/ctl/key_sets/syntax.c
 tests_ctl_test_syntax_LDADD = $(wire_test_libs) $(JANSSON_LIBS) $(YAML_LIBS)
 check_PROGRAMS += tests/ctl/test_top
 tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ctl/top/top_cells.c src/ctl/io/grid.c \

@@ -1,9 +1,9 @@
 /* Parses the output of etcdctl get -w json, which is also the response of /v3/kv/range:
  * {"header":{...},"kvs":[{"key":"YXBwL3BvcnQ=","mod_revision":3,"value":"ODA="}, ...],"count":1}.
  * etcd omits every field that is empty or zero. */
+#include "base/json_events.h"
 #include "ctl/args/consent.h"
 #include "ctl/import/import.h"
-#include "ctl/io/json_events.h"
 #include "ctl/io/output.h"
 #include "wire/base64.h"
 

@@ -1,7 +1,7 @@
 /* Builds the tree from the events of a JSON text. Each parse function starts at the first event of
  * its node, and ends at the last. */
+#include "base/json_events.h"
 #include "ctl/import/import.h"
-#include "ctl/io/json_events.h"
 
 struct parser {
     struct tree *tree;

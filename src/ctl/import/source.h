@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "ctl/io/plain_text.h"
+#include "base/plain_text.h"
 
 struct source {
     const char *name;

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/plain_text.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/io/plain_text.h"
 #include "ctl/limits.h"
 
 #define BLANKS " \t\r"

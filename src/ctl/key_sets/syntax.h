@@ -1,5 +1,5 @@
 /* syntax.h -- notices a value that does not have the format that its key's name announces: .json,
- * .yaml or .yml. Templates count as valid, and so does all JSON that import reads. */
+ * .yaml or .yml. base/value_syntax.h has the rules. */
 #ifndef CTL_KEY_SETS_SYNTAX_H
 #define CTL_KEY_SETS_SYNTAX_H
 

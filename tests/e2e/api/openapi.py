@@ -151,6 +151,10 @@ def keys():
         call(name, 412, key="lock/job", if_match='"1"')
     for name in "getKey", "getTtl", "renewKey", "deleteKey":
         call(name, 404, key="none")
+    expect(call("checkSyntax", format="json", body=b"[1,\n x]").body["line"] == 2, "the error in JSON has no line")
+    expect(call("checkSyntax", format="yaml", body=b"a: @b@").body == {}, "a template has an error")
+    call("checkSyntax", 413, format="json", body=TOO_LARGE.encode())
+    expect(call("checkYaml", body=b"a: @b@").body["line"] == 1, "a template counts as YAML")
     expect(call("checkYaml", body=b"a: 1\n b: 2").body["line"] == 2, "the error in YAML has no line")
     expect(call("checkYaml", body=b"a: 1").body == {}, "valid YAML has an error")
     call("checkYaml", 400, body=b"\xff\xfe")
@@ -299,7 +303,7 @@ def redirects(follower):
     call("setRateLimits", 404, body={"name": "old", "requests": 1}, port=follower)
     call("setAuthentication", body={"on": True}, dry_run=True, port=follower)
     call("addUser", body={"name": "old"})
-    for_any_member = ("checkYaml", "invite", "reportArchive", "requestScheduledBackup",
+    for_any_member = ("checkSyntax", "checkYaml", "invite", "reportArchive", "requestScheduledBackup",
                       "signOut")  # which redirects only a login; see sign-out.sh
     for o in call.operations:
         if o.name == "getTtl" or (o.method != "GET" and o.name not in for_any_member):

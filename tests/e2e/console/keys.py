@@ -214,12 +214,12 @@ def review():
     open_key("r/config", "true")
     click("Edit")
     enter("#value", bad + CONTROL + ENTER + ENTER)
-    shows("dialog", 'invalid JSON.*expected a value at line 3, column 6.*"b": true\n"b": ture')
+    shows("dialog", 'invalid JSON.*at line 3: put the value in double quotes.*"b": true\n"b": ture')
     fits("invalid")
     press(ESCAPE)
     press(ESCAPE)
     driver("/alert/dismiss")
-    assert script("const e = document.activeElement; return [e.value, e.selectionStart]") == [bad, bad.index("ture")]
+    assert script("const e = document.activeElement; return [e.value, e.selectionStart]") == [bad, bad.index('"b"')]
 
     enter("#value", good.replace("1", "2"))
     enter("#ttl", "600")
@@ -266,18 +266,30 @@ def named_formats():
         assert members.get(key) == good.encode()
 
 
-def json_faults():
-    """The console agrees with JSON.parse on large values, and on every change of one character."""
-    sample = r' {"a": [0, -1.5e+3, true, null, {}, [[]]], "\u00e4\n😀": {"b": false}}'
-    disagreements = script(r"""const sample = arguments[0];
-        const texts = ['', '1', '"a"', '['.repeat(1e5) + ']'.repeat(1e5), JSON.stringify('a\n'.repeat(1e6))];
-        for (let i = 0; i <= sample.length; i++)
-            for (const c of ['', ...'{}[],:"\\ \n\t01.e-x\u00a0'])
-                for (const cut of [0, 1, Infinity]) texts.push(sample.slice(0, i) + c + sample.slice(i + cut));
-        const parses = text => { try { JSON.parse(text); return true; } catch { return false; } };
-        return import(new URL('ui/json_fault.js', location.href))
-            .then(({jsonFault}) => texts.filter(text => parses(text) !== !jsonFault(text)));""", sample)
-    assert not disagreements, disagreements
+def rules_of_raftctl():
+    """What raftctl accepts gets no warning, and neither does a plain key that had no object or array."""
+    def utf16(value):
+        return ("\ufeff" + value).encode("utf-16-le")
+
+    for key, old, new, warning in [("r/timeout", "10", "10s", None),
+                                   ("r/list", "[1]", "[1", "Replace valid JSON.*line 1"),
+                                   ("r/b.json", "{}", '// a\n{"b": [1,],}', None),
+                                   ("r/b.json", "{}", '{"a": ${A}}', None),
+                                   ("r/b.yaml", "{}", "{{- if .A }}\nb: 1\n{{- end }}", None),
+                                   ("r/b.json", "{}", utf16('{"a": 1}'), None),
+                                   ("r/b.yaml", "{}", utf16("a: 1\n b: 2"), "Save invalid YAML.*line 2")]:
+        members.put(key, old)
+        open_key(key, key + ".*" + r"\s*".join(map(re.escape, old)))
+        click("Edit")
+        if isinstance(new, bytes):
+            click("Hex", "dialog")
+        enter("#value", new.hex() if isinstance(new, bytes) else new)
+        click("Save…")
+        shows("#review", "Saving makes")
+        assert re.search(warning, text("dialog .notice"), re.S) if warning else not has("dialog .notice"), new
+        submit("")
+        assert members.get(key) == (new if isinstance(new, bytes) else new.encode())
+        go("#/keys")
 
 
 def is_masked(within):
@@ -342,7 +354,7 @@ def masked_dialogues():
     shows("#review", "unchanged")
     members.put("m/x-passwd", '["hunter"]')
     submit("Not saved")
-    assert "invalid JSON" in text("dialog") and "column" not in text("dialog")
+    assert "invalid JSON" in text("dialog") and not re.search(r"line \d", text("dialog"))
     reveals("#own", r'\["hunter"\]\nhunter passwd')
     reveals("#other > .maskable", r'hunter passwd\n\["hunter"\]')
     fits("masked-conflict")
@@ -412,7 +424,7 @@ with browser():
     history()
     review()
     named_formats()
-    json_faults()
+    rules_of_raftctl()
     masked_by_value()
     masked_list_and_panel()
     masked_dialogues()

@@ -79,6 +79,8 @@ HTTP_REQUESTS = reads_of_store("stale") + reads_of_store("stale=0") + list(map(g
     get("/backups/requests/1"),
     Http("POST", "/backups", refused=409),
     get("/ttl/kept/a", b"left_ms"),
+    Http("POST", "/syntax?format=json"),
+    Http("POST", "/syntax?format=xml", refused=400),
     Http("POST", "/syntax/yaml"),
     get("/db/kept/a?wait=1s", VALUE, {"If-None-Match": '"0"'}),
     Http("HEAD", "/db/kept/a"),

@@ -1,12 +1,13 @@
 /* json_events.h -- reads JSON [RFC 8259] as a series of events, and builds no document. It also
- * accepts comments and trailing commas, as .NET and TypeScript do. */
-#ifndef CTL_IO_JSON_EVENTS_H
-#define CTL_IO_JSON_EVENTS_H
+ * accepts comments and trailing commas, as .NET and TypeScript do. A program that uses this module
+ * must link jansson. */
+#ifndef BASE_JSON_EVENTS_H
+#define BASE_JSON_EVENTS_H
 
 #include <stddef.h>
 
 #include "base/bytes.h"
-#include "ctl/io/plain_text.h"
+#include "base/plain_text.h"
 
 enum json_event {
     JSON_EVENT_MAPPING, /* the beginning of an object */

@@ -1,7 +1,7 @@
 /* jansson keeps neither line numbers nor the spelling of numbers, so this file parses the
  * structure, and passes only single scalars to jansson. Its error messages are not used, because
  * they quote the input. */
-#include "ctl/io/json_events.h"
+#include "base/json_events.h"
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
-/* plain_text.h -- the one form of text that raftctl's parsers read: valid UTF-8 without a
+/* plain_text.h -- the one form of text that the parsers read: valid UTF-8 without a
  * byte-order mark, whose lines end with LF, and whose only NUL is at the end. */
-#ifndef CTL_IO_PLAIN_TEXT_H
-#define CTL_IO_PLAIN_TEXT_H
+#ifndef BASE_PLAIN_TEXT_H
+#define BASE_PLAIN_TEXT_H
 
 #include <stddef.h>
 

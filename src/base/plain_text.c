@@ -1,4 +1,4 @@
-#include "ctl/io/plain_text.h"
+#include "base/plain_text.h"
 
 #include "base/check.h"
 

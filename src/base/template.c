@@ -1,8 +1,8 @@
-#include "ctl/key_sets/template.h"
+#include "base/template.h"
 
 #include <stdcountof.h>
 
-#include "ctl/io/plain_text.h"
+#include "base/plain_text.h"
 
 #define IN_NAME "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 

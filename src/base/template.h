@@ -1,7 +1,7 @@
 /* template.h -- removes the actions of template languages from a text, such as {{ .Values.port }}.
  * It knows their delimiters, but not their meaning. */
-#ifndef CTL_KEY_SETS_TEMPLATE_H
-#define CTL_KEY_SETS_TEMPLATE_H
+#ifndef BASE_TEMPLATE_H
+#define BASE_TEMPLATE_H
 
 #include "base/bytes.h"
 
