@@ -22,7 +22,6 @@ console_files = \
 	src/console/history_tab.js \
 	src/console/icon.svg \
 	src/console/index.html \
-	src/console/json_fault.js \
 	src/console/key_facts.js \
 	src/console/key_panel.js \
 	src/console/keys_tab.js \
@@ -30,6 +29,7 @@ console_files = \
 	src/console/main.js \
 	src/console/mask.js \
 	src/console/members.js \
+	src/console/password_dialog.js \
 	src/console/recent.js \
 	src/console/route.js \
 	src/console/samples.js \
