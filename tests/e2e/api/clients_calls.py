@@ -487,6 +487,35 @@ def errors_show_no_secret():
     assert TOKEN not in repr(client) + repr(vars(getattr(client, "blocking", client)))
 
 
+def intercepted(intercept):
+    """Returns a client whose requests pass through intercept(method, send)."""
+    by = raftd.Client(MEMBERS, TOKEN, CA, timeout=300)
+    blocking = getattr(by, "blocking", by)
+    request = blocking.request
+    blocking.request = lambda method, *rest, **options: intercept(method, lambda: request(method, *rest, **options))
+    return by
+
+
+def stays_lost(key):
+    """The response to a renewal arrives after held() has returned false."""
+    has_lapsed = threading.Event()
+
+    def delay(method, send):
+        got = send()
+        if method == "PATCH":
+            has_lapsed.wait(120)
+        return got
+
+    def has_expired():
+        assert not lock.held()
+        return client.get(key) is None
+
+    with raises(raftd.LockLost), raftd.Lock(intercepted(delay), key, 3) as lock:
+        wait_until(lambda: not lock.held())
+        has_lapsed.set()
+        wait_until(has_expired)
+
+
 def lock_lost():
     key = "py/lock-lost"
     for lose in (lambda: client.delete(key), lambda: client.put(key, "another holder")):
@@ -505,6 +534,7 @@ def lock_lost():
             client.delete(key)
             wait_until(lambda: not lock.held())
     assert fence_of(lock)
+    stays_lost(key)
 
     # A release whose response is lost must not take its own effect for a loss.
     mocked, script = scripted_client()

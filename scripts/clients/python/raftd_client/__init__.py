@@ -1101,12 +1101,14 @@ class _Claim:
         self.etag = 0
         self._client, self._path, self._ttl, self._value = client, _path_of(key), ttl, value
         self._renewed = -math.inf  # when the last successful request was sent
+        self._has_lapsed = False  # the deadline has passed since the key was last taken
         self._may_exist = False
         self._done = threading.Event()
         self._renewer = threading.Thread(target=self._keep_alive, daemon=True)
 
     def held(self) -> bool:
-        return not self._done.is_set() and time.monotonic() < self._deadline()
+        self._note_lapse()
+        return not self._has_lapsed and not self._done.is_set()
 
     def take(self) -> Entry | None:
         """Returns the key of another holder. Otherwise held() tells whether to try again."""
@@ -1119,6 +1121,7 @@ class _Claim:
                 return Entry(self.key, got.body, _revision_of(got))
             self.etag = _revision_of(got)
             self._renew()
+        self._has_lapsed = False
         if not self.held():
             raise NotApplied(f"{self.key} may have expired before the response arrived")
         if self._renewer.ident is None:
@@ -1157,6 +1160,11 @@ class _Claim:
     def _deadline(self) -> float:
         return self._renewed + 0.9 * self._ttl  # a tenth is left for the work to stop
 
+    def _note_lapse(self) -> None:
+        """A late response must not undo a loss, which the work may have seen."""
+        if time.monotonic() >= self._deadline():
+            self._has_lapsed = True
+
     def _create(self) -> bool:
         sent = time.monotonic()
         may_have_existed, self._may_exist = self._may_exist, True
@@ -1191,7 +1199,9 @@ class _Claim:
 
     def _renew(self) -> None:
         sent = time.monotonic()
-        self._renewed = sent if self._if_mine("PATCH") else -math.inf
+        is_mine = self._if_mine("PATCH")
+        self._note_lapse()
+        self._renewed = sent if is_mine else -math.inf
 
     def _maintain(self) -> None:
         if self.held():
@@ -1471,6 +1481,10 @@ class Lock(_BaseLock):
 class _Registration(_Claim):
     """A claim that is created again if it vanishes. Its value is not unique, so its ETag identifies it."""
     _is_in_doubt = False  # a write with an unknown outcome may have created the key
+
+    def held(self) -> bool:
+        """Unlike a lock, it is held again after a lapse."""
+        return not self._done.is_set() and time.monotonic() < self._deadline()
 
     def register(self) -> None:
         sent = time.monotonic()
