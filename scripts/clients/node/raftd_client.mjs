@@ -1502,11 +1502,6 @@ export function withLock(client, key, ttl, work, options = {}) {
 
 /** The key of withKeepAlive. Its ETag tells whose it is, because another client may put the same value. */
 class Registration extends Claim {
-  /** @param {{status: number, bytes: Uint8Array}} got */
-  isMine(got) {
-    return this.isInDoubt && super.isMine(got);
-  }
-
   /** Replaces any existing key, such as that of the program's previous run. */
   async register() {
     const limit = this.nextLimit();
@@ -1517,12 +1512,12 @@ class Registration extends Claim {
   /** Creates the key if it is missing, and holds it again if it is then ours. */
   async restore() {
     await this.create();
-    if (this.isInDoubt) {
-      const got = await this.client.request('GET', this.path);
-      if (this.isMine(got)) this.etag = revisionOf(got);
-      this.isInDoubt = false;
-    }
     this.heldUntil = await this.renew();
+  }
+
+  /** @override */
+  async delete() {
+    await this.deleteRevision(this.etag);
   }
 
   /** @param {AbortSignal} stop */

@@ -261,21 +261,42 @@ async function keepAlive() {
   });
   assert.equal(await client.get(key), null);
 
-  // The key is recognized although the response to its creation is lost.
-  await raftd.withKeepAlive(by, key, 'same', 12, async ({held}) => {
+  // If the response to its creation is lost, the key expires and is created again.
+  await raftd.withKeepAlive(by, key, 'same', 3, async ({held}) => {
     by.losesNext('PUT');
     await client.delete(key);
     await waitUntil(etagOf);
     const etag = await etagOf();
     await waitUntil(held);
-    assert.equal(await etagOf(), etag);
+    assert(await etagOf() > etag);
   });
   assert.equal(await client.get(key), null);
 
+  await adoptsNothing(key, 1);
+  await adoptsNothing(key, Infinity);
   await survivesOutage(key, raftd.NotApplied);
   await survivesOutage(key, raftd.Rejected);
   const dead = connect([env.CLOSED], {timeout: 0});
   await assert.rejects(raftd.withKeepAlive(dead, key, '', 9, assert.fail), raftd.NotApplied);
+}
+
+/** Another instance puts the same value, and the responses to the next creations are lost. */
+async function adoptsNothing(key, losses) {
+  let refusals = 0;
+  const by = intercepted(async (method, send) => {
+    const got = await send();
+    if (method !== 'PUT' || got.status !== 412) return got;
+    refusals++;
+    if (refusals <= losses) throw new raftd.UnknownOutcome('injected');
+    return got;
+  });
+  const etag = await raftd.withKeepAlive(by, key, 'same', 3, async ({held}) => {
+    const successor = await client.put(key, 'same');
+    await waitUntil(() => refusals >= 3);
+    assert(!held());
+    return successor;
+  });
+  assert(await client.delete(key, {etag}));
 }
 
 /** All requests fail until the key has expired. */

@@ -11,6 +11,7 @@ import importlib
 import io
 import itertools
 import json
+import math
 import multiprocessing
 import os
 import pathlib
@@ -583,35 +584,51 @@ def keep_alive():
 
     with raises(raftd.NotApplied), raftd.KeepAlive(raftd.Client([CLOSED], timeout=0), key, ""):
         pass
-    keep_alive_through_outage()
+    keep_alive_through_outage(key)
+    keep_alive_adopts_nothing(key, 1)
+    keep_alive_adopts_nothing(key, math.inf)
 
 
-def keep_alive_through_outage():
+def keep_alive_through_outage(key):
     """The key expires in an outage, and the response to its new creation is lost."""
-    state = {"is_down": False, "etag": None, "next": 1}
+    phase, lost_etags = "up", []
 
-    class Member(Mock):
-        def respond(self):
-            if state["is_down"]:
-                return self.send(503)
-            if self.command == "GET":
-                return self.send(200, b"here", state["etag"] or 0)
-            if self.command == "PUT" and state["etag"] is None:
-                state.update(etag=state["next"], next=state["next"] + 1)
-                return self.send(201 if state["etag"] == 1 else 504, b"", state["etag"])
-            if self.headers["If-Match"] != f'"{state["etag"]}"':
-                return self.send(412)
-            if self.command == "DELETE":
-                state["etag"] = None
-            self.send(204, b"")
+    def fail(_, send):
+        if phase == "down":
+            raise raftd.NotApplied("injected")
+        got = send()
+        if phase == "back" and got.status == 201 and not lost_etags:
+            lost_etags.append(int(got.etag.strip('"')))
+            raise raftd.UnknownOutcome("injected")
+        return got
 
-    with raftd.KeepAlive(raftd.Client([serve(Member)]), "key", "here", 3) as service:
-        state["is_down"] = True
-        wait_until(lambda: not service.held())
-        state.update(etag=None, is_down=False)
+    with raftd.KeepAlive(intercepted(fail), key, "here", 3) as service:
+        phase = "down"
+        wait_until(lambda: client.get(key) is None)
+        assert not service.held()
+        phase = "back"
         wait_until(service.held)
-        assert state["etag"] == 2
-    assert state["etag"] is None
+        assert client.get(key).etag > lost_etags[0]
+    assert client.get(key) is None
+
+
+def keep_alive_adopts_nothing(key, losses):
+    """Another instance puts the same value, and the responses to the next creations are lost."""
+    refusals = []
+
+    def lose(method, send):
+        got = send()
+        if method == "PUT" and got.status == 412:
+            refusals.append(got)
+            if len(refusals) <= losses:
+                raise raftd.UnknownOutcome("injected")
+        return got
+
+    with raftd.KeepAlive(intercepted(lose), key, "same", 3) as service:
+        successor = client.put(key, "same")
+        wait_until(lambda: len(refusals) >= 3)
+        assert not service.held()
+    assert client.delete(key, etag=successor)
 
 
 def tls_survives():

@@ -1480,7 +1480,6 @@ class Lock(_BaseLock):
 
 class _Registration(_Claim):
     """A claim that is created again if it vanishes. Its value is not unique, so its ETag identifies it."""
-    _is_in_doubt = False  # a write with an unknown outcome may have created the key
 
     def held(self) -> bool:
         """Unlike a lock, it is held again after a lapse."""
@@ -1497,24 +1496,11 @@ class _Registration(_Claim):
     def unregister(self) -> None:
         with _cancellable_by(None):
             self.release()
-            if self._is_in_doubt:
-                self.abandon()
 
     def _maintain(self) -> None:
         self._renew()  # also after the deadline, because a new leader may have kept the key
         if not self.held():
-            self._register_again()
-        self._is_in_doubt = False
-
-    def _register_again(self) -> None:
-        if self._is_in_doubt:
-            self.take()
-            return
-        try:
             self._create()
-        except UnknownOutcome:
-            self._is_in_doubt = True
-            raise
 
 
 class _BaseKeepAlive:
