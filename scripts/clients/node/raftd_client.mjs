@@ -29,6 +29,7 @@ const MAX_HANDSHAKES = 32; // at once to one address; a burst of them would time
 const SLOW_LOOKUP_MS = 100; // after this time, the previous addresses of a host are used
 const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire anyway
 const CLEAN_UP_PAUSE_MS = 200; // before such a request is repeated on a member that has refused it
+const RELOAD_MS = 1000; // a request on a kept connection rereads the TLS files after this time
 const TOKEN_WAIT_MS = 10000; // for a token file that is being replaced
 const TOKEN_POLL_MS = 100;
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -350,6 +351,7 @@ class Certificates {
   #pem;
   #context;
   #lastWarning = '';
+  #readTime = performance.now();
 
   /** @param {ClientOptions} options */
   constructor({ca, cert, key}) {
@@ -361,6 +363,7 @@ class Certificates {
 
   /** Rereads the files. While they are unusable, as during a renewal, the last context remains. */
   currentContext() {
+    this.#readTime = performance.now();
     try {
       const pem = this.#read();
       if (!isDeepStrictEqual(pem, this.#pem)) this.#context = secureContextOf(pem);
@@ -372,6 +375,11 @@ class Certificates {
       this.#lastWarning = warning;
     }
     return this.#context;
+  }
+
+  /** Like currentContext, but cheap enough for each request. */
+  recentContext() {
+    return performance.now() - this.#readTime < RELOAD_MS ? this.#context : this.currentContext();
   }
 }
 
@@ -496,11 +504,16 @@ class Pool {
       keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS, scheduling: 'lifo',
       lookup, autoSelectFamily: true, maxCachedSessions: 0,
     });
+    this.certificates = certificates;
+    /** @type {WeakMap<object, unknown>} the TLS context of each socket */
+    this.contexts = new WeakMap();
     if (this.agent instanceof https.Agent) {
       const connect = this.agent.createConnection.bind(this.agent);
       this.agent.createConnection = options => {
         const secured = {...options, secureContext: certificates.currentContext()};
-        return connect(secured);
+        const socket = /** @type {Socket} */ (connect(secured));
+        this.contexts.set(socket, secured.secureContext);
+        return socket;
       };
     }
     /** @type {WeakMap<Socket, number>} */
@@ -517,6 +530,15 @@ class Pool {
 
   closeIdle() {
     for (const socket of this.idleSockets()) socket.destroy();
+  }
+
+  /** A member closes a connection when its client certificate expires, even during a write. */
+  closeOutdated() {
+    if (this.transport !== https) return;
+    const context = this.certificates.recentContext();
+    for (const socket of this.idleSockets()) {
+      if (this.contexts.get(socket) !== context) socket.destroy();
+    }
   }
 
   /** @param {Socket} socket */
@@ -549,6 +571,7 @@ class Pool {
    * @param {string} method @param {string} path @param {Options} options @returns {Promise<http.IncomingMessage>}
    */
   async send(method, path, options) {
+    this.closeOutdated();
     if (method !== 'GET' && this.needsCheck()) {
       await this.check(options);
       if (this.needsCheck()) this.closeIdle(); // the checked connection was closed or taken
@@ -753,8 +776,8 @@ function countOf(key, body) {
 }
 
 /**
- * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file. Files are reread for
- * each new connection.
+ * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file. Files are reloaded
+ * when they change.
  * @typedef {object} ClientOptions
  * @property {number | undefined} [timeout] a call retries for this many seconds, but only if that is safe
  * @property {boolean | undefined} [retryProxyErrors] repeat a write after a proxy's own 408, 429 or 503,

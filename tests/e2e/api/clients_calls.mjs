@@ -480,6 +480,22 @@ async function reloadsCertificates() {
   process.chdir(DIRECTORY);
 }
 
+/** Connections that stay in use also move to a new certificate, and lose no write. */
+async function renewsBusyConnections() {
+  const cert = 'mjs-busy.pem', key = 'js/renewed-busy';
+  copyFileSync(env.CERT, cert);
+  const busy = new raftd.Client(MEMBERS, undefined, {ca: env.CA, cert, timeout: 300});
+  let count = 0;
+  const refusals = times(4, () => assert.rejects(waitUntil(async () => {
+    await busy.increment(key);
+    count++;
+  }), /^Rejected: 403/));
+  await waitUntil(() => count >= 20);
+  copyFileSync(env.READER_CERT, cert);
+  await Promise.all(refusals);
+  assert.equal((await client.get(key)).text, String(count));
+}
+
 const withTokenFile = (tokenFile, options) =>
   new raftd.Client(MEMBERS, undefined, {ca: env.CA, timeout: 300, tokenFile, ...options});
 
@@ -535,6 +551,7 @@ async function printsNoSecret() {
 async function credentials() {
   await reloadsToken();
   await printsNoSecret();
+  await renewsBusyConnections();
   await reloadsCertificates();
 }
 
