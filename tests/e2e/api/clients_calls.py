@@ -587,6 +587,7 @@ def keep_alive():
     keep_alive_through_outage(key)
     keep_alive_adopts_nothing(key, 1)
     keep_alive_adopts_nothing(key, math.inf)
+    keep_alive_deletes_after_lapse(key)
 
 
 def keep_alive_through_outage(key):
@@ -629,6 +630,19 @@ def keep_alive_adopts_nothing(key, losses):
         wait_until(lambda: len(refusals) >= 3)
         assert not service.held()
     assert client.delete(key, etag=successor)
+
+
+def keep_alive_deletes_after_lapse(key):
+    """The renewals keep the key, but their responses are lost."""
+    def lose(method, send):
+        got = send()
+        if method == "PATCH":
+            raise raftd.UnknownOutcome("injected")
+        return got
+
+    with raftd.KeepAlive(intercepted(lose), key, "here", 3) as service:
+        wait_until(lambda: not service.held())
+    assert client.get(key) is None
 
 
 def tls_survives():

@@ -1494,8 +1494,15 @@ class _Registration(_Claim):
         self._renewer.start()
 
     def unregister(self) -> None:
-        with _cancellable_by(None):
-            self.release()
+        """Also tries after the deadline, because the key may still exist."""
+        self._stop_renewing()
+        if not self.etag:
+            return
+        try:
+            with _cancellable_by(None):
+                _fail_over(self._client, self._deadline(), lambda: self._delete_revision(self.etag))
+        except (Unavailable, Rejected) as error:
+            log.warning("raftd: %s; leaving %s to expire", error, self.key)
 
     def _maintain(self) -> None:
         self._renew()  # also after the deadline, because a new leader may have kept the key
