@@ -412,6 +412,7 @@ async function types() {
     () => client.list(1), () => fenceOf('k', {fair: 1}), async () => connect(MEMBERS, {timeout: NaN}),
     async () => connect(MEMBERS, {retryProxyErrors: 'false'}),
     () => raftd.withKeepAlive(client, 'k', 'v', 30), () => raftd.withKeepAlive(client, 'k', 30, 'v', assert.fail),
+    ...[1.5, 0].map(ttl => () => raftd.withKeepAlive(client, 'k', 'v', ttl, assert.fail)),
     async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
     async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
   ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));

@@ -288,6 +288,8 @@ def types():
                  lambda: client.list(limit="all"), lambda: next(client.watch("k", "now")),
                  lambda: client.transaction([{"key": "k"}]), lambda: client.transaction([raftd.Step("k", delete="no")]),
                  lambda: client.increment("k", 0.5), lambda: client.increment("k", ttl=0),
+                 lambda: client.increment("k", True), lambda: client.increment("k", None),
+                 lambda: raftd.KeepAlive(client, "k", "", 1.5), lambda: raftd.KeepAlive(client, "k", "", 0),
                  lambda: client.request("PUT", "/db/k", body={"a": 1}),
                  lambda: client.request("PUT", "/db/k", body=io.BytesIO(b"used up by a redirect")),
                  lambda: client.get(b"k"), lambda: client.delete("k", etag="1"),

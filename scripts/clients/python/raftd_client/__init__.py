@@ -692,7 +692,7 @@ class Client:
 
     def delete(self, key: str, *, etag: int | None = None) -> bool:
         """Returns whether the key existed."""
-        etag = _integer("etag", etag)
+        etag = _optional_integer("etag", etag)
         headers = {} if etag is None else {"If-Match": f'"{etag}"'}
         return self._retry("DELETE", _path_of(key), headers).status == 204
 
@@ -706,11 +706,9 @@ class Client:
 
         `ttl` applies only if the call creates the key. After UnknownOutcome, it may have counted.
         """
-        path = f"{_path_of(key)}?increment={operator.index(by)}"
-        if (ttl := _integer("ttl", ttl)) is not None:
-            if not 1 <= ttl <= MAX_TTL_SECONDS:
-                raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
-            path += f"&ttl={ttl}"
+        path = f"{_path_of(key)}?increment={_integer('by', by)}"
+        if ttl is not None:
+            path += f"&ttl={_ttl_of(ttl)}"
         try:
             return int(_body_of(self._attempt_until_answered(lambda: self.request("POST", path), None)))
         except Rejected as error:
@@ -904,7 +902,7 @@ class Client:
         return Watch(self._updates(prefix, since, wait), wait)
 
     def _updates(self, prefix: str, since: int | None, wait: _Wait) -> Generator[Update, None, None]:
-        since = _integer("since", since)
+        since = _optional_integer("since", since)
         while True:
             path = f"/db/?watch&prefix={_quoted('prefix', prefix)}" + ("" if since is None else f"&since={since}")
             changes: dict[str, bytes | None] = {}  # an incomplete revision is sent again
@@ -1033,12 +1031,21 @@ def _timeout_of(seconds: float | None) -> float:
     return math.inf if seconds is None else _seconds("timeout", seconds)
 
 
-def _integer(name: str, value: int | None) -> int | None:
-    if value is None:
-        return None
+def _integer(name: str, value: int) -> int:
     if isinstance(value, bool) or not isinstance(value, numbers.Integral):
         raise TypeError(f"{name} must be an integer, not {type(value).__name__}")
     return int(value)
+
+
+def _optional_integer(name: str, value: int | None) -> int | None:
+    return None if value is None else _integer(name, value)
+
+
+def _ttl_of(seconds: int) -> int:
+    ttl = _integer("ttl", seconds)
+    if not 1 <= ttl <= MAX_TTL_SECONDS:
+        raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
+    return ttl
 
 
 def _quoted(name: str, text: str) -> str:
@@ -1072,8 +1079,8 @@ def _line_of(step: Step) -> str:
     if not isinstance(step.delete, bool):
         raise TypeError(f"delete must be True or False, not {step.delete!r}")
     value = None if step.value is None else base64.b64encode(_bytes_of(step.value)).decode()
-    line = {"key": _quoted("key", step.key), "value_base64": value, "etag": _integer("etag", step.etag),
-            "ttl": _integer("ttl", step.ttl), "delete": step.delete or None}
+    line = {"key": _quoted("key", step.key), "value_base64": value, "etag": _optional_integer("etag", step.etag),
+            "ttl": _optional_integer("ttl", step.ttl), "delete": step.delete or None}
     return json.dumps({name: field for name, field in line.items() if field is not None})
 
 
@@ -1516,7 +1523,7 @@ class _BaseKeepAlive:
     def __init__(self, client: Client, key: str, value: str | bytes, ttl: int = 30) -> None:
         _path_of(key)
         self.key = key
-        self._client, self._value, self._ttl = client, _bytes_of(value), _seconds("ttl", ttl)
+        self._client, self._value, self._ttl = client, _bytes_of(value), _ttl_of(ttl)
         self._in_use: _PerProcess[dict[str, _Registration]] = _PerProcess(dict)
 
     def held(self) -> bool:
