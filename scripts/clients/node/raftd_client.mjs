@@ -240,9 +240,11 @@ function checkSignal(signal) {
 
 /** @param {string} member */
 function originOf(member) {
-  const origin = URL.parse(member)?.origin ?? '';
-  if (!/^https?:/.test(origin)) throw wrongType('a member', 'a URL such as https://alpha:4001');
-  return origin;
+  const url = URL.parse(member);
+  if (!url || !/^https?:/.test(url.origin)) throw wrongType('a member', 'a URL such as https://alpha:4001');
+  if (url.username || url.password)
+    throw new TypeError("a member's URL must not contain credentials: pass a token or the option tokenFile");
+  return url.origin;
 }
 
 /** @param {unknown} value @returns {value is string | Uint8Array} */

@@ -540,6 +540,7 @@ async function printsNoSecret() {
     () => withTokenFile(token), () => withTokenFile('mjs-no-token'), () => connect(MEMBERS, {tokenFile: 'mjs-secret'}),
     () => connect(MEMBERS, {cert: env.CERT, key: keyLine}), () => connect(MEMBERS, {cert: [keyLine]}),
     () => new raftd.Client(MEMBERS, undefined, token), () => new raftd.Client(MEMBERS, `${token}\0`),
+    () => connect([`https://:${token}@localhost:1`]), () => connect([`https://${token}@localhost:1`]),
     () => connect([`https://user:${token}@`]), () => connect([env.CLOSED], {timeout: 0}).put('js/secret', '1'),
   ]) printed.push(await Promise.try(call).then(() => assert.fail(String(call)), error => error));
   for (const each of printed) {
