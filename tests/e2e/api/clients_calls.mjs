@@ -261,21 +261,42 @@ async function keepAlive() {
   });
   assert.equal(await client.get(key), null);
 
-  // The key is recognized although the response to its creation is lost.
-  await raftd.withKeepAlive(by, key, 'same', 12, async ({held}) => {
+  // If the response to its creation is lost, the key expires and is created again.
+  await raftd.withKeepAlive(by, key, 'same', 3, async ({held}) => {
     by.losesNext('PUT');
     await client.delete(key);
     await waitUntil(etagOf);
     const etag = await etagOf();
     await waitUntil(held);
-    assert.equal(await etagOf(), etag);
+    assert(await etagOf() > etag);
   });
   assert.equal(await client.get(key), null);
 
+  await adoptsNothing(key, 1);
+  await adoptsNothing(key, Infinity);
   await survivesOutage(key, raftd.NotApplied);
   await survivesOutage(key, raftd.Rejected);
   const dead = connect([env.CLOSED], {timeout: 0});
   await assert.rejects(raftd.withKeepAlive(dead, key, '', 9, assert.fail), raftd.NotApplied);
+}
+
+/** Another instance puts the same value, and the responses to the next creations are lost. */
+async function adoptsNothing(key, losses) {
+  let refusals = 0;
+  const by = intercepted(async (method, send) => {
+    const got = await send();
+    if (method !== 'PUT' || got.status !== 412) return got;
+    refusals++;
+    if (refusals <= losses) throw new raftd.UnknownOutcome('injected');
+    return got;
+  });
+  const etag = await raftd.withKeepAlive(by, key, 'same', 3, async ({held}) => {
+    const successor = await client.put(key, 'same');
+    await waitUntil(() => refusals >= 3);
+    assert(!held());
+    return successor;
+  });
+  assert(await client.delete(key, {etag}));
 }
 
 /** All requests fail until the key has expired. */
@@ -391,6 +412,7 @@ async function types() {
     () => client.list(1), () => fenceOf('k', {fair: 1}), async () => connect(MEMBERS, {timeout: NaN}),
     async () => connect(MEMBERS, {retryProxyErrors: 'false'}),
     () => raftd.withKeepAlive(client, 'k', 'v', 30), () => raftd.withKeepAlive(client, 'k', 30, 'v', assert.fail),
+    ...[1.5, 0].map(ttl => () => raftd.withKeepAlive(client, 'k', 'v', ttl, assert.fail)),
     async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
     async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
   ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));
@@ -459,6 +481,22 @@ async function reloadsCertificates() {
   process.chdir(DIRECTORY);
 }
 
+/** Connections that stay in use also move to a new certificate, and lose no write. */
+async function renewsBusyConnections() {
+  const cert = 'mjs-busy.pem', key = 'js/renewed-busy';
+  copyFileSync(env.CERT, cert);
+  const busy = new raftd.Client(MEMBERS, undefined, {ca: env.CA, cert, timeout: 300});
+  let count = 0;
+  const refusals = times(4, () => assert.rejects(waitUntil(async () => {
+    await busy.increment(key);
+    count++;
+  }), /^Rejected: 403/));
+  await waitUntil(() => count >= 20);
+  copyFileSync(env.READER_CERT, cert);
+  await Promise.all(refusals);
+  assert.equal((await client.get(key)).text, String(count));
+}
+
 const withTokenFile = (tokenFile, options) =>
   new raftd.Client(MEMBERS, undefined, {ca: env.CA, timeout: 300, tokenFile, ...options});
 
@@ -502,6 +540,7 @@ async function printsNoSecret() {
     () => withTokenFile(token), () => withTokenFile('mjs-no-token'), () => connect(MEMBERS, {tokenFile: 'mjs-secret'}),
     () => connect(MEMBERS, {cert: env.CERT, key: keyLine}), () => connect(MEMBERS, {cert: [keyLine]}),
     () => new raftd.Client(MEMBERS, undefined, token), () => new raftd.Client(MEMBERS, `${token}\0`),
+    () => connect([`https://:${token}@localhost:1`]), () => connect([`https://${token}@localhost:1`]),
     () => connect([`https://user:${token}@`]), () => connect([env.CLOSED], {timeout: 0}).put('js/secret', '1'),
   ]) printed.push(await Promise.try(call).then(() => assert.fail(String(call)), error => error));
   for (const each of printed) {
@@ -514,6 +553,7 @@ async function printsNoSecret() {
 async function credentials() {
   await reloadsToken();
   await printsNoSecret();
+  await renewsBusyConnections();
   await reloadsCertificates();
 }
 

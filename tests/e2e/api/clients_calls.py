@@ -11,6 +11,7 @@ import importlib
 import io
 import itertools
 import json
+import math
 import multiprocessing
 import os
 import pathlib
@@ -287,6 +288,8 @@ def types():
                  lambda: client.list(limit="all"), lambda: next(client.watch("k", "now")),
                  lambda: client.transaction([{"key": "k"}]), lambda: client.transaction([raftd.Step("k", delete="no")]),
                  lambda: client.increment("k", 0.5), lambda: client.increment("k", ttl=0),
+                 lambda: client.increment("k", True), lambda: client.increment("k", None),
+                 lambda: raftd.KeepAlive(client, "k", "", 1.5), lambda: raftd.KeepAlive(client, "k", "", 0),
                  lambda: client.request("PUT", "/db/k", body={"a": 1}),
                  lambda: client.request("PUT", "/db/k", body=io.BytesIO(b"used up by a redirect")),
                  lambda: client.get(b"k"), lambda: client.delete("k", etag="1"),
@@ -487,6 +490,35 @@ def errors_show_no_secret():
     assert TOKEN not in repr(client) + repr(vars(getattr(client, "blocking", client)))
 
 
+def intercepted(intercept):
+    """Returns a client whose requests pass through intercept(method, send)."""
+    by = raftd.Client(MEMBERS, TOKEN, CA, timeout=300)
+    blocking = getattr(by, "blocking", by)
+    request = blocking.request
+    blocking.request = lambda method, *rest, **options: intercept(method, lambda: request(method, *rest, **options))
+    return by
+
+
+def stays_lost(key):
+    """The response to a renewal arrives after held() has returned false."""
+    has_lapsed = threading.Event()
+
+    def delay(method, send):
+        got = send()
+        if method == "PATCH":
+            has_lapsed.wait(120)
+        return got
+
+    def has_expired():
+        assert not lock.held()
+        return client.get(key) is None
+
+    with raises(raftd.LockLost), raftd.Lock(intercepted(delay), key, 3) as lock:
+        wait_until(lambda: not lock.held())
+        has_lapsed.set()
+        wait_until(has_expired)
+
+
 def lock_lost():
     key = "py/lock-lost"
     for lose in (lambda: client.delete(key), lambda: client.put(key, "another holder")):
@@ -505,6 +537,7 @@ def lock_lost():
             client.delete(key)
             wait_until(lambda: not lock.held())
     assert fence_of(lock)
+    stays_lost(key)
 
     # A release whose response is lost must not take its own effect for a loss.
     mocked, script = scripted_client()
@@ -553,35 +586,65 @@ def keep_alive():
 
     with raises(raftd.NotApplied), raftd.KeepAlive(raftd.Client([CLOSED], timeout=0), key, ""):
         pass
-    keep_alive_through_outage()
+    keep_alive_through_outage(key)
+    keep_alive_adopts_nothing(key, 1)
+    keep_alive_adopts_nothing(key, math.inf)
+    keep_alive_deletes_after_lapse(key)
 
 
-def keep_alive_through_outage():
+def keep_alive_through_outage(key):
     """The key expires in an outage, and the response to its new creation is lost."""
-    state = {"is_down": False, "etag": None, "next": 1}
+    phase, lost_etags = "up", []
 
-    class Member(Mock):
-        def respond(self):
-            if state["is_down"]:
-                return self.send(503)
-            if self.command == "GET":
-                return self.send(200, b"here", state["etag"] or 0)
-            if self.command == "PUT" and state["etag"] is None:
-                state.update(etag=state["next"], next=state["next"] + 1)
-                return self.send(201 if state["etag"] == 1 else 504, b"", state["etag"])
-            if self.headers["If-Match"] != f'"{state["etag"]}"':
-                return self.send(412)
-            if self.command == "DELETE":
-                state["etag"] = None
-            self.send(204, b"")
+    def fail(_, send):
+        if phase == "down":
+            raise raftd.NotApplied("injected")
+        got = send()
+        if phase == "back" and got.status == 201 and not lost_etags:
+            lost_etags.append(int(got.etag.strip('"')))
+            raise raftd.UnknownOutcome("injected")
+        return got
 
-    with raftd.KeepAlive(raftd.Client([serve(Member)]), "key", "here", 3) as service:
-        state["is_down"] = True
-        wait_until(lambda: not service.held())
-        state.update(etag=None, is_down=False)
+    with raftd.KeepAlive(intercepted(fail), key, "here", 3) as service:
+        phase = "down"
+        wait_until(lambda: client.get(key) is None)
+        assert not service.held()
+        phase = "back"
         wait_until(service.held)
-        assert state["etag"] == 2
-    assert state["etag"] is None
+        assert client.get(key).etag > lost_etags[0]
+    assert client.get(key) is None
+
+
+def keep_alive_adopts_nothing(key, losses):
+    """Another instance puts the same value, and the responses to the next creations are lost."""
+    refusals = []
+
+    def lose(method, send):
+        got = send()
+        if method == "PUT" and got.status == 412:
+            refusals.append(got)
+            if len(refusals) <= losses:
+                raise raftd.UnknownOutcome("injected")
+        return got
+
+    with raftd.KeepAlive(intercepted(lose), key, "same", 3) as service:
+        successor = client.put(key, "same")
+        wait_until(lambda: len(refusals) >= 3)
+        assert not service.held()
+    assert client.delete(key, etag=successor)
+
+
+def keep_alive_deletes_after_lapse(key):
+    """The renewals keep the key, but their responses are lost."""
+    def lose(method, send):
+        got = send()
+        if method == "PATCH":
+            raise raftd.UnknownOutcome("injected")
+        return got
+
+    with raftd.KeepAlive(intercepted(lose), key, "here", 3) as service:
+        wait_until(lambda: not service.held())
+    assert client.get(key) is None
 
 
 def tls_survives():

@@ -692,7 +692,7 @@ class Client:
 
     def delete(self, key: str, *, etag: int | None = None) -> bool:
         """Returns whether the key existed."""
-        etag = _integer("etag", etag)
+        etag = _optional_integer("etag", etag)
         headers = {} if etag is None else {"If-Match": f'"{etag}"'}
         return self._retry("DELETE", _path_of(key), headers).status == 204
 
@@ -706,11 +706,9 @@ class Client:
 
         `ttl` applies only if the call creates the key. After UnknownOutcome, it may have counted.
         """
-        path = f"{_path_of(key)}?increment={operator.index(by)}"
-        if (ttl := _integer("ttl", ttl)) is not None:
-            if not 1 <= ttl <= MAX_TTL_SECONDS:
-                raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
-            path += f"&ttl={ttl}"
+        path = f"{_path_of(key)}?increment={_integer('by', by)}"
+        if ttl is not None:
+            path += f"&ttl={_ttl_of(ttl)}"
         try:
             return int(_body_of(self._attempt_until_answered(lambda: self.request("POST", path), None)))
         except Rejected as error:
@@ -904,7 +902,7 @@ class Client:
         return Watch(self._updates(prefix, since, wait), wait)
 
     def _updates(self, prefix: str, since: int | None, wait: _Wait) -> Generator[Update, None, None]:
-        since = _integer("since", since)
+        since = _optional_integer("since", since)
         while True:
             path = f"/db/?watch&prefix={_quoted('prefix', prefix)}" + ("" if since is None else f"&since={since}")
             changes: dict[str, bytes | None] = {}  # an incomplete revision is sent again
@@ -1033,12 +1031,21 @@ def _timeout_of(seconds: float | None) -> float:
     return math.inf if seconds is None else _seconds("timeout", seconds)
 
 
-def _integer(name: str, value: int | None) -> int | None:
-    if value is None:
-        return None
+def _integer(name: str, value: int) -> int:
     if isinstance(value, bool) or not isinstance(value, numbers.Integral):
         raise TypeError(f"{name} must be an integer, not {type(value).__name__}")
     return int(value)
+
+
+def _optional_integer(name: str, value: int | None) -> int | None:
+    return None if value is None else _integer(name, value)
+
+
+def _ttl_of(seconds: int) -> int:
+    ttl = _integer("ttl", seconds)
+    if not 1 <= ttl <= MAX_TTL_SECONDS:
+        raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
+    return ttl
 
 
 def _quoted(name: str, text: str) -> str:
@@ -1072,8 +1079,8 @@ def _line_of(step: Step) -> str:
     if not isinstance(step.delete, bool):
         raise TypeError(f"delete must be True or False, not {step.delete!r}")
     value = None if step.value is None else base64.b64encode(_bytes_of(step.value)).decode()
-    line = {"key": _quoted("key", step.key), "value_base64": value, "etag": _integer("etag", step.etag),
-            "ttl": _integer("ttl", step.ttl), "delete": step.delete or None}
+    line = {"key": _quoted("key", step.key), "value_base64": value, "etag": _optional_integer("etag", step.etag),
+            "ttl": _optional_integer("ttl", step.ttl), "delete": step.delete or None}
     return json.dumps({name: field for name, field in line.items() if field is not None})
 
 
@@ -1101,12 +1108,14 @@ class _Claim:
         self.etag = 0
         self._client, self._path, self._ttl, self._value = client, _path_of(key), ttl, value
         self._renewed = -math.inf  # when the last successful request was sent
+        self._has_lapsed = False  # the deadline has passed since the key was last taken
         self._may_exist = False
         self._done = threading.Event()
         self._renewer = threading.Thread(target=self._keep_alive, daemon=True)
 
     def held(self) -> bool:
-        return not self._done.is_set() and time.monotonic() < self._deadline()
+        self._note_lapse()
+        return not self._has_lapsed and not self._done.is_set()
 
     def take(self) -> Entry | None:
         """Returns the key of another holder. Otherwise held() tells whether to try again."""
@@ -1119,6 +1128,7 @@ class _Claim:
                 return Entry(self.key, got.body, _revision_of(got))
             self.etag = _revision_of(got)
             self._renew()
+        self._has_lapsed = False
         if not self.held():
             raise NotApplied(f"{self.key} may have expired before the response arrived")
         if self._renewer.ident is None:
@@ -1157,6 +1167,11 @@ class _Claim:
     def _deadline(self) -> float:
         return self._renewed + 0.9 * self._ttl  # a tenth is left for the work to stop
 
+    def _note_lapse(self) -> None:
+        """A late response must not undo a loss, which the work may have seen."""
+        if time.monotonic() >= self._deadline():
+            self._has_lapsed = True
+
     def _create(self) -> bool:
         sent = time.monotonic()
         may_have_existed, self._may_exist = self._may_exist, True
@@ -1191,7 +1206,9 @@ class _Claim:
 
     def _renew(self) -> None:
         sent = time.monotonic()
-        self._renewed = sent if self._if_mine("PATCH") else -math.inf
+        is_mine = self._if_mine("PATCH")
+        self._note_lapse()
+        self._renewed = sent if is_mine else -math.inf
 
     def _maintain(self) -> None:
         if self.held():
@@ -1470,7 +1487,10 @@ class Lock(_BaseLock):
 
 class _Registration(_Claim):
     """A claim that is created again if it vanishes. Its value is not unique, so its ETag identifies it."""
-    _is_in_doubt = False  # a write with an unknown outcome may have created the key
+
+    def held(self) -> bool:
+        """Unlike a lock, it is held again after a lapse."""
+        return not self._done.is_set() and time.monotonic() < self._deadline()
 
     def register(self) -> None:
         sent = time.monotonic()
@@ -1481,26 +1501,20 @@ class _Registration(_Claim):
         self._renewer.start()
 
     def unregister(self) -> None:
-        with _cancellable_by(None):
-            self.release()
-            if self._is_in_doubt:
-                self.abandon()
+        """Also tries after the deadline, because the key may still exist."""
+        self._stop_renewing()
+        if not self.etag:
+            return
+        try:
+            with _cancellable_by(None):
+                _fail_over(self._client, self._deadline(), lambda: self._delete_revision(self.etag))
+        except (Unavailable, Rejected) as error:
+            log.warning("raftd: %s; leaving %s to expire", error, self.key)
 
     def _maintain(self) -> None:
         self._renew()  # also after the deadline, because a new leader may have kept the key
         if not self.held():
-            self._register_again()
-        self._is_in_doubt = False
-
-    def _register_again(self) -> None:
-        if self._is_in_doubt:
-            self.take()
-            return
-        try:
             self._create()
-        except UnknownOutcome:
-            self._is_in_doubt = True
-            raise
 
 
 class _BaseKeepAlive:
@@ -1509,7 +1523,7 @@ class _BaseKeepAlive:
     def __init__(self, client: Client, key: str, value: str | bytes, ttl: int = 30) -> None:
         _path_of(key)
         self.key = key
-        self._client, self._value, self._ttl = client, _bytes_of(value), _seconds("ttl", ttl)
+        self._client, self._value, self._ttl = client, _bytes_of(value), _ttl_of(ttl)
         self._in_use: _PerProcess[dict[str, _Registration]] = _PerProcess(dict)
 
     def held(self) -> bool:
