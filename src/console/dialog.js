@@ -42,9 +42,12 @@ export function toast(text) {
   toastTimer = setTimeout(() => fill(byId('toast')), TOAST_MS);
 }
 
-/** @param {import('./api.js').Failure} failure Only raftd's own 503 promises that a write was not applied. */
-export const isOutcomeUnknown = ({status, fields}) =>
-  OUTCOME_UNKNOWN.includes(status) && !(status === UNAVAILABLE && fields.error);
+/** @param {import('./api.js').Failure} failure */
+export function isOutcomeUnknown({status, fields}) {
+  // raftd's own 503 promises that a write was not applied, except for a timeout in etcd's API.
+  if (status === UNAVAILABLE && fields.error) return fields.error.includes('timed out');
+  return OUTCOME_UNKNOWN.includes(status);
+}
 
 /** @type {(failure: import('./api.js').Failure, action: Action) => string | false} */
 function adviceAfterWrite(failure, action) {

@@ -211,7 +211,11 @@ def slow_writes():
     members.put("s/slow", "old")
     edit("s/slow", "new")
     submit("Saving makes")
-    lose_response("txn")
+    intercept("txn", """async send => {
+        const error = 'etcdserver: request timed out';
+        await send();
+        return new Response(JSON.stringify({error, code: 14, message: error}), {status: 503});
+    }""")
     submit("The outcome is unknown")
     click("Back")
     submit("Saving makes")
