@@ -1,13 +1,12 @@
 /* The members report a user's last request, and the last one with the old token. */
 #include "ctl/users/rotation_use.h"
 
-#include <string.h>
-
 #include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
+#include "ctl/users/user.h"
 
 #define NEVER UINT64_MAX
 
@@ -17,7 +16,7 @@ static const json_t *find_rotating_user(const json_t *users, const struct operan
     for (size_t i = 0; i < json_array_size(users); i++) {
         const json_t *user = json_array_get(users, i);
 
-        if (strcmp(field_text(user, "name"), name->encoded) == 0 && field_exists(user, "old_token_last_use_ms"))
+        if (user_has_name(user, name) && field_exists(user, "old_token_last_use_ms"))
             return user;
     }
     return NULL;

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "auth/limits.h"
+#include "base/text.h"
 #include "ctl/args/consent.h"
 #include "ctl/args/operand.h"
 #include "ctl/args/when.h"
@@ -19,6 +21,16 @@
 #include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
 #include "ctl/users/rotation_use.h"
+
+bool user_has_name(const json_t *user, const struct operand *name)
+{
+    uint8_t decoded[AUTH_NAME_MAX];
+    size_t size = 0;
+
+    if (text_percent_decode(field_view(user, "name"), decoded, sizeof decoded, &size) != 0)
+        return false;
+    return view_equal(view_of(decoded, size), view_of(name->decoded, name->decoded_size));
+}
 
 /* ---- the request ---- */
 

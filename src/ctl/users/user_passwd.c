@@ -22,16 +22,6 @@ static struct view view_of_name(const struct operand *name)
     return view_of(name->decoded, name->decoded_size);
 }
 
-static bool has_name(const json_t *user, const struct operand *name)
-{
-    uint8_t decoded[AUTH_NAME_MAX];
-    size_t size = 0;
-
-    if (text_percent_decode(field_view(user, "name"), decoded, sizeof decoded, &size) != 0)
-        return false;
-    return view_equal(view_of(decoded, size), view_of_name(name));
-}
-
 static json_t *list_users_or_exit(struct client *client)
 {
     client_request_or_exit(client, &(struct request){.http.path = "/users"});
@@ -46,7 +36,7 @@ static const json_t *find_stored_user_or_exit(const json_t *list, const struct o
     for (size_t i = 0; i < json_array_size(users); i++) {
         const json_t *user = json_array_get(users, i);
 
-        if (!has_name(user, name))
+        if (!user_has_name(user, name))
             continue;
         if (strcmp(field_text(user, "source"), "file") == 0)
             errx(EXIT_REFUSED,

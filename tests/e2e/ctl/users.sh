@@ -206,6 +206,13 @@ gives 2 'no second token' user rotate -finish web
 type_example user-remove
 gives 2 'valid token' -token-file newer.token get app/a
 
+# The list encodes fewer characters of a name than raftctl does.
+ctl user add web@shop read -out shop.1
+ctl user rotate web@shop -out shop.2 2>/dev/null
+gives 0 '^1$' -token-file shop.1 get app/a
+gives 2 'old token of web@shop was used' user rotate -finish web@shop
+gives 0 '' user remove web@shop
+
 # ---- the list says whether the old token is in use ----
 
 ctl user add app read -out app.1
