@@ -83,10 +83,18 @@ static enum option_error read_option(char ***rest, struct user_input *typed)
     return OPTION_ERROR_NONE;
 }
 
-/* A dash alone stands for standard input, and a negative number is an operand. */
+/* A dash alone stands for standard input. */
 static bool is_option(const char *word)
 {
-    return word[0] == '-' && word[1] != '\0' && !text_consists_of(word + 1, "0123456789");
+    return word[0] == '-' && word[1] != '\0';
+}
+
+/* Elsewhere a negative number needs "--", like any other value that begins with a dash. */
+static bool is_amount(const struct user_input *input, const char *word)
+{
+    if (input->word_count != 2 || strcmp(input->words[0], "increment") != 0)
+        return false;
+    return text_consists_of(word, "-0123456789");
 }
 
 void options_read(int argc, char **argv, struct user_input *input)
@@ -103,7 +111,7 @@ void options_read(int argc, char **argv, struct user_input *input)
             input->after_dashes = rest + 1;
             return;
         }
-        if (!is_option(word)) {
+        if (!is_option(word) || is_amount(input, word)) {
             input->words[input->word_count++] = word;
             rest++;
             continue;

@@ -87,6 +87,7 @@ HTTP_REQUESTS = reads_of_store("stale") + reads_of_store("stale=0") + list(map(g
     Http("HEAD", "/db/"),
     *racing(Http("PUT", "/db/w/expiring?ttl=60", "v"),
             Http("PATCH", "/db/w/expiring"),
+            Http("POST", "/db/w/counter?increment=1"),
             Http("POST", "/db/w/large", LARGE),
             Http("PUT", "/db/w/forwarded", "v", {"Raftd-Forward": "1"}),
             Http("DELETE", "/db/w/large")),
