@@ -6,7 +6,9 @@
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: data-raftd-0
+  name: "data-raftd-0"
+  labels:
+    app.kubernetes.io/name: raftd
   annotations: {helm.sh/resource-policy: keep}
 spec:
   accessModes: [ReadWriteOnce]
@@ -16,7 +18,9 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: backups-raftd-0
+  name: "backups-raftd-0"
+  labels:
+    app.kubernetes.io/name: raftd
   annotations: {helm.sh/resource-policy: keep}
 spec:
   accessModes: [ReadWriteOnce]
@@ -26,7 +30,9 @@ spec:
 apiVersion: v1
 kind: Pod
 metadata:
-  name: raftd-restore
+  name: "raftd-restore"
+  labels:
+    app.kubernetes.io/name: raftd-restore
 spec:
   automountServiceAccountToken: false
   enableServiceLinks: false

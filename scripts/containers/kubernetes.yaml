@@ -5,8 +5,9 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: raftd
-  labels: {app.kubernetes.io/name: raftd}
+  name: "raftd"
+  labels:
+    app.kubernetes.io/name: raftd
 spec:
   maxUnavailable: 1
   selector:
@@ -16,9 +17,11 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: raftd
-  labels: {app.kubernetes.io/name: raftd}
+  name: "raftd"
+  labels:
+    app.kubernetes.io/name: raftd
 spec:
+  type: ClusterIP
   selector: {app.kubernetes.io/name: raftd}
   ports:
     - {name: client, port: 4001}
@@ -27,8 +30,9 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: raftd-members
-  labels: {app.kubernetes.io/name: raftd}
+  name: "raftd-members"
+  labels:
+    app.kubernetes.io/name: raftd
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -40,8 +44,9 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: raftd
-  labels: {app.kubernetes.io/name: raftd}
+  name: "raftd"
+  labels:
+    app.kubernetes.io/name: raftd
 spec:
   serviceName: raftd-members
   replicas: 3 # RAFTD_CLUSTER lists all replicas

@@ -8,9 +8,10 @@ set -euo pipefail
 here=$(dirname "$0")
 into=${1:-$here}
 
+# The manifests suit any namespace.
 render() { # HELM-OPTION...
     echo "# make-manifests.sh generates this file from the chart."
-    helm template raftd "$here/chart" --set credentials.source=existing "$@" | sed '/^# Source: /d; /^$/d'
+    helm template raftd "$here/chart" --set credentials.source=existing "$@" | sed '/^# Source: /d; /^  namespace: /d; /^$/d'
 }
 
 install -D -m 644 "$here/../alerts/raftd.rules.yml" "$into/chart/raftd.rules.yml"

@@ -1,8 +1,13 @@
 # The chart's settings. raftd-containers(7) describes the procedures that use them.
 
+# For "condition: raftd.enabled" in a chart that depends on this one.
+enabled: true
+
 # The name of the Service and the StatefulSet, and the prefix of all other names. The default is
 # RELEASE-raftd, or RELEASE if that contains "raftd". Another name means another cluster.
 fullnameOverride: ""
+# Further labels for all objects and pods.
+commonLabels: {}
 
 image:
   repository: raftd
@@ -18,9 +23,9 @@ removedMembers: []
 credentials:
   # chart         Create the Secrets that are missing, and never change or delete them.
   # existing      Use Secrets with the files from "raftctl init".
-  # cert-manager  Use Secrets with tls.crt, tls.key and ca.crt for the certificates.
+  # cert-manager  Use Secrets with tls.crt and tls.key for the certificates.
   source: chart
-  # The keys secret and users; except with cert-manager, also cert.pem and ca.pem. By default NAME.
+  # The keys secret, users and ca.pem; except with cert-manager, also cert.pem. By default NAME.
   memberSecret: ""
   # The certificate of the user admin. By default NAME-admin.
   adminSecret: ""
@@ -33,6 +38,27 @@ credentials:
   # Create the Secrets although Helm cannot look for existing ones, as in "helm template". Each run
   # then prints new credentials, so never set this for Argo CD.
   offline: false
+
+# The Service for clients.
+service:
+  # ClusterIP, NodePort or LoadBalancer. The last two make options.forward true by default, and the
+  # members' certificate needs the external name.
+  type: ClusterIP
+  annotations: {}
+
+# For the members and the archiver. raftd itself does not use the Kubernetes API.
+serviceAccount:
+  create: false
+  name: "" # by default NAME if it is created, and otherwise the namespace's default account
+  annotations: {}
+  automount: false # whether containers get the account's token
+
+# Limits the connections to the members, which always accept each other and the archiver.
+# Both lists have the form of "from" in a NetworkPolicy.
+networkPolicy:
+  enabled: false
+  clients: [{podSelector: {}}] # port 4001; by default all pods in this namespace
+  scrapers: [{namespaceSelector: {}}] # port 4002 of monitoring.serviceMonitor; by default all pods
 
 # Kubernetes does not allow changes to these settings of an existing StatefulSet.
 volumes:
@@ -49,6 +75,14 @@ options: {}
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}
+
+# Additions to the members' pods, in Kubernetes's syntax. The first three are for raftd's container.
+extraEnv: []
+extraEnvFrom: []
+extraVolumeMounts: []
+extraVolumes: []
+extraContainers: []
+initContainers: []
 
 # The members' placement. Without an affinity, they prefer different nodes.
 affinity: {}
@@ -93,9 +127,15 @@ archiver:
     secret: ""
     # The tag of the Containerfile's target "offsite". By default the members' tag with -offsite.
     imageTag: ""
-  serviceAccountName: ""
+  serviceAccountName: "" # an existing account; by default that of the members
   resources:
     requests: {cpu: 50m, memory: 128Mi}
+  extraEnv: []
+  extraEnvFrom: []
+  extraVolumeMounts: []
+  extraVolumes: []
+  extraContainers: []
+  initContainers: []
   affinity: {}
   nodeSelector: {}
   tolerations: []

@@ -72,16 +72,16 @@ is_uploaded() { # KEY
         raftctl get -from probe.dump "$1" &>/dev/null
 }
 
-# define_kind KIND: the Prometheus Operator does not run, but the API server stores its objects.
+# define_kind GROUP KIND: its operator does not run, but the API server stores the objects.
 define_kind() {
-    kubectl create -f - <<END && kubectl wait --for condition=Established "crd/${1,,}s.monitoring.coreos.com"
+    kubectl create -f - <<END && kubectl wait --for condition=Established "crd/${2,,}s.$1"
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: {name: ${1,,}s.monitoring.coreos.com}
+metadata: {name: ${2,,}s.$1}
 spec:
-  group: monitoring.coreos.com
+  group: $1
   scope: Namespaced
-  names: {kind: $1, plural: ${1,,}s}
+  names: {kind: $2, plural: ${2,,}s}
   versions:
     - name: v1
       served: true
@@ -90,18 +90,26 @@ spec:
 END
 }
 
-# issue SECRET SUBJECT EXTENSION...: writes the Secret as cert-manager's CA issuer does.
-issue() {
+# save_issued SECRET CERTIFICATES KEY: writes the Secret as cert-manager does.
+save_issued() {
+    kubectl create secret generic "$1" --type kubernetes.io/tls --from-file "tls.crt=$2" --from-file "tls.key=$3" \
+        --from-file ca.crt=root.crt --dry-run=client -o yaml | kubectl apply -f -
+}
+
+issue() { # SECRET SUBJECT EXTENSION...
     openssl req -x509 "${new_key[@]}" -noenc -CA issuer.crt -CAkey issuer.key -subj "$2" -keyout tls.key -out tls.crt \
         -addext basicConstraints=CA:FALSE "${@:3}" 2>/dev/null &&
-        kubectl create secret generic "$1" --type kubernetes.io/tls --from-file tls.crt --from-file tls.key \
-            --from-file ca.crt=issuer.crt --dry-run=client -o yaml | kubectl apply -f -
+        cat issuer.crt >>tls.crt && save_issued "$1" tls.crt tls.key
 }
 
 issue_to_members() {
     local names
-    names=$(example certificates.yaml | sed -n 's/.*dnsNames: \[\(.*\)\]/DNS:\1/p' | sed 's/"//g; s/, /,DNS:/g; s/store/other/g')
+    names=$(sed -n 's/.*dnsNames: \[\(.*\)\]/DNS:\1/p' scripts/containers/cert-manager.yaml | sed 's/"//g; s/, /,DNS:/g; s/store/other/g')
     issue raftd-tls / -addext "subjectAltName=critical,$names" -addext extendedKeyUsage=serverAuth
+}
+
+trust() { # JSON-VALUE
+    kubectl patch secret raftd -p "{\"data\": {\"ca.pem\": $1}}"
 }
 
 presented_serial() { # HOST
@@ -135,7 +143,7 @@ check "the users file is edited" kubectl patch secret raftd -p 'stringData: {use
 versions=$(secret_versions)
 old_pod=$(field_of raftd-0 .metadata.uid)
 begin_load
-for kind in ServiceMonitor PrometheusRule; do check "$kind is defined" define_kind $kind; done
+for kind in ServiceMonitor PrometheusRule; do check "$kind is defined" define_kind monitoring.coreos.com $kind; done
 type_example helm-upgrade "s/8GiB/&,monitoring.serviceMonitor=true,monitoring.rules=true,image.tag=/
     s/${patience}s/$((2 * patience))s/"
 differs "the last pod has been replaced" "$old_pod" "$(field_of raftd-0 .metadata.uid)"
@@ -222,16 +230,38 @@ check "the administrator's Secret is deleted too" kubectl delete secret raftd-ad
 refused "no second CA is created" "raftd-admin is missing" upgrade
 check "the release is uninstalled for good" helm uninstall raftd --wait
 
-# ---- Secrets as from cert-manager; one member, and three again ----
+# ---- Secrets as from cert-manager, with an intermediate CA; one member, and three again ----
 
 kubectl create namespace other && kubectl config set-context --current --namespace other
-openssl req -x509 "${new_key[@]}" -noenc -subj /CN=issuer -keyout issuer.key -out issuer.crt 2>/dev/null
+openssl req -x509 "${new_key[@]}" -noenc -subj /CN=root -keyout root.key -out root.crt 2>/dev/null
+openssl req -x509 "${new_key[@]}" -noenc -subj /CN=issuer -CA root.crt -CAkey root.key -keyout issuer.key -out issuer.crt 2>/dev/null
+for kind in Certificate Issuer; do check "$kind is defined" define_kind cert-manager.io $kind; done
+check "the CA gets its Secret" save_issued raftd-ca issuer.crt issuer.key
 check "the administrator gets a certificate" issue raftd-admin /CN=admin -addext extendedKeyUsage=clientAuth
-(umask 077 && cat tls.crt tls.key >admin.pem) && cp issuer.crt ca.pem
+(umask 077 && cat tls.crt tls.key >admin.pem)
 check "and so do the members" issue_to_members
-type_example helm-cert-manager "$local_image"
+# No network plug-in enforces the policy, so the API server only validates it.
+cat >usual.yaml <<END
+commonLabels: {team: ops}
+service: {type: NodePort}
+serviceAccount: {create: true}
+networkPolicy: {enabled: true}
+extraEnv: [{name: RAFTD_AUDIT_LOG, value: /audit/log}]
+extraVolumes: [{name: audit, emptyDir: {}}]
+extraVolumeMounts: [{name: audit, mountPath: /audit}]
+END
+type_example helm-cert-manager "$local_image; s/--set /-f usual.yaml &/"
 domain='raftd-members.other.svc' RAFTCTL_SERVERS=raftd.other.svc
 await_voters 3 "three voters are ready with these Secrets"
+for n in 0 1 2; do
+    eventually "raftd-$n takes a write without a redirect" 10 prints 201 \
+        curl -s -m "$patience" --cacert ca.pem --cert admin.pem -o /dev/null -w '%{http_code}' -X PUT -d 1 "https://raftd-$n.$domain:4001/db/via-$n"
+done
+check "ca.pem is removed" trust null
+refused "an upgrade asks for it" "needs the key ca.pem" upgrade
+check "ca.pem becomes the root" trust "\"$(base64 -w 0 root.crt)\""
+refused "an upgrade refuses that" "other issuers could create administrators" upgrade
+check "ca.pem is the issuer again" trust "\"$(base64 -w 0 ca.pem)\""
 check "the members' certificate is renewed" issue_to_members
 eventually "a member presents the new one" 20 prints "$(openssl x509 -in tls.crt -noout -serial)" presented_serial raftd-0.$domain
 

@@ -19,9 +19,13 @@ render() { # HELM-OPTION...
     helm template prod "$chart" --namespace shop -f existing.yaml "$@"
 }
 
-# save FILE HELM-OPTION...: the objects as a JSON array. A second chart parses the YAML.
-save() {
-    render "${@:2}" >parser/objects && helm template parser | sed -n 's/^objects: //p' >"$1"
+save() { # FILE HELM-OPTION...
+    render "${@:2}" >parser/objects && parse >"$1"
+}
+
+# parse: prints the YAML documents in parser/objects as a JSON array, with a second chart.
+parse() {
+    helm template parser | sed -n 's/^objects: //p'
 }
 mkdir -p parser/templates
 printf '%s\n' 'apiVersion: v2' 'name: parser' 'version: 1.0.0' >parser/Chart.yaml
@@ -41,12 +45,26 @@ refused() { # EXTENDED-REGEX HELM-OPTION...
 }
 
 cat >all.yaml <<'END'
+enabled: true
+fullnameOverride: prod-raftd
+commonLabels: {owner: ops, team: all}
 image: {repository: example.org/raftd, tag: v1, pullPolicy: Always, pullSecrets: [login]}
 replicas: 5
-credentials: {source: cert-manager, memberSecret: shared, adminSecret: boss, tlsSecret: servers}
-volumes: {data: {size: 1Gi, storageClass: fast}, backups: {size: 2Gi}}
+removedMembers: [prod-raftd-5]
+credentials:
+  {source: cert-manager, memberSecret: shared, adminSecret: boss, tlsSecret: servers, clusterDomain: k8s, hosts: [], offline: true}
+service: {type: NodePort, annotations: {balancer: internal}}
+serviceAccount: {create: true, name: kv, annotations: {role: store}, automount: true}
+networkPolicy: {enabled: true, clients: [{ipBlock: {cidr: 192.0.2.0/24}}], scrapers: [{podSelector: {matchLabels: {app: scraper}}}]}
+volumes: {data: {size: 1Gi, storageClass: fast}, backups: {size: 2Gi, storageClass: ""}}
 options: {max-db-size: 8589934592, forward: true, rejoin: false, audit-reads: "a$(B), c", etcd-version: 3.6}
 resources: {limits: {memory: 1Gi}}
+extraEnv: [{name: TZ, value: Europe/Oslo}, {name: RAFTD_JOIN_TIMEOUT, value: 1h}]
+extraEnvFrom: [{configMapRef: {name: tuning}}]
+extraVolumeMounts: [{name: audit, mountPath: /audit}]
+extraVolumes: [{name: audit, emptyDir: {}}]
+extraContainers: [{name: shipper, image: ship}]
+initContainers: [{name: first, image: prepare}]
 affinity: {nodeAffinity: {}}
 nodeSelector: {disk: ssd}
 tolerations: [{key: store}]
@@ -55,8 +73,27 @@ priorityClassName: high
 podLabels: {team: a}
 podAnnotations: {note: b}
 podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
-monitoring: {serviceMonitor: true, rules: true, labels: {release: prometheus}}
-archiver: {enabled: true, keep: 7d, nodeSelector: {site: far}, serviceAccountName: bucket, upload: {remote: "s3:b/r"}}
+monitoring: {serviceMonitor: true, rules: true, interval: 1m, labels: {release: prometheus}}
+archiver:
+  enabled: true
+  keep: 7d
+  every: 5s
+  volume: {size: 3Gi, storageClass: slow}
+  upload: {remote: "s3:b/r", secret: bucket-login, imageTag: ""}
+  serviceAccountName: bucket
+  resources: {limits: {memory: 2Gi}}
+  extraEnv: [{name: HTTPS_PROXY, value: proxy}]
+  extraEnvFrom: [{secretRef: {name: cloud}}]
+  extraVolumeMounts: [{name: roots, mountPath: /roots}]
+  extraVolumes: [{name: roots, configMap: {name: roots}}]
+  extraContainers: [{name: tunnel, image: dig}]
+  initContainers: [{name: before, image: wait}]
+  affinity: {podAffinity: {}}
+  nodeSelector: {site: far}
+  tolerations: [{key: archive}]
+  topologySpreadConstraints: [{maxSkew: 2}]
+  priorityClassName: low
+restorePod: false
 END
 
 # ---- one source ----
@@ -74,7 +111,7 @@ if has_release "$last_release"; then
     fixed='[.[] | select(.kind == "StatefulSet") | .metadata.name, (.spec | del(.template, .replicas))]'
     save current.json --set fullnameOverride=raftd
     git -C "$top" show "${release_commits[$last_release]}:scripts/containers/kubernetes.yaml" >parser/objects
-    helm template parser | sed -n 's/^objects: //p' >released.json
+    parse >released.json
     matches "the StatefulSet of $last_release is parsed" volumeClaimTemplates "$(jq -c "$fixed" released.json)"
     equals "its immutable fields are unchanged" "$(jq -c "$fixed" released.json)" "$(jq -c "$fixed" current.json)"
 else
@@ -83,6 +120,10 @@ fi
 
 # ---- values ----
 
+cp all.yaml parser/objects
+equals "all.yaml sets each value of the schema" '[]' "$(parse | jq -c --slurpfile schema "$chart/values.schema.json" '
+    def names: .properties // {} | to_entries[] | [.key], [.key] + (.value | names);
+    [$schema[0] | names] - [.[0] | paths] - [["global"]]')"
 check "all features render" save all.json -f all.yaml
 members() { query all.json StatefulSet prod-raftd "$1"; }
 archiver() { query all.json StatefulSet prod-raftd-archiver ".spec.template.spec | $1"; }
@@ -98,14 +139,36 @@ equals "the options" '8589934592|1|0|a$$(B), c|1|3.6|' \
 equals "the resources and the placement" '["1Gi",{"nodeAffinity":{}},"ssd","store",1,"high"]' \
     "$(members '.spec.template.spec | [.containers[0].resources.limits.memory, .affinity, .nodeSelector.disk,
         .tolerations[].key, .topologySpreadConstraints[].maxSkew, .priorityClassName]')"
-equals "labels and annotations" '["a","b"]' "$(members '.spec.template.metadata | [.labels.team, .annotations.note]')"
+equals "the pods' labels and annotations" '["ops","a","b"]["ops","a","b"]' \
+    "$(jq -cj '.[].spec.template.metadata | values | [.labels.owner, .labels.team, .annotations.note]' all.json)"
+additions='[.containers[0] | .env[-1].name, .envFrom[][].name, .volumeMounts[-1].name] + [.volumes[-1], .containers[1], .initContainers[] | .name]'
+equals "further variables, volumes and containers" '["RAFTD_JOIN_TIMEOUT","tuning","audit","audit","shipper","first"]' \
+    "$(members ".spec.template.spec | $additions")"
+equals "a variable replaces the chart's option" 1h "$(variable RAFTD_JOIN_TIMEOUT)"
+equals "only the clients' Service has the type and the annotations" '["prod-raftd","NodePort","internal"]["prod-raftd-members",null,null]' \
+    "$(jq -cj '.[] | select(.kind == "Service") | [.metadata.name, .spec.type, .metadata.annotations.balancer]' all.json)"
+equals "the service account" 'store ["kv",true]' \
+    "$(query all.json ServiceAccount kv .metadata.annotations.role) $(members '.spec.template.spec | [.serviceAccountName, .automountServiceAccountToken]')"
+rules() { query "$1" NetworkPolicy prod-raftd '[.spec.ingress[] | .ports[].port, (.from[][] | [.matchLabels[]?, .cidr | values] | add)]'; }
+equals "the network policy" '[14001,"prod-raftd",4001,"prod-raftd","prod-raftd-archiver","192.0.2.0/24",4002,"scraper"]' "$(rules all.json)"
+save closed.json -f all.yaml --set-json 'networkPolicy.clients=[],networkPolicy.scrapers=[]'
+equals "its empty lists admit nobody" '[14001,"prod-raftd",4001,"prod-raftd","prod-raftd-archiver"]' "$(rules closed.json)"
 equals "the platform can assign the IDs" '["fsGroupChangePolicy","runAsNonRoot","seccompProfile"]' \
     "$(members '.spec.template.spec.securityContext | keys')"
-equals "the Secrets' names" '["shared","servers","boss"]' \
-    "$(members '.spec.template.spec.volumes | [.[0].projected.sources[].secret.name, .[1].secret.secretName]')"
-equals "the archiver" '["example.org/raftd:v1-offsite","-keep=7d",{"site":"far"},"bucket"]' \
-    "$(archiver '[.containers[0].image, .containers[0].args[0], .nodeSelector, .serviceAccountName]')"
-save plain.json --set archiver.enabled=true
+equals "the Secrets' names" '["shared","servers","boss","shared"]' \
+    "$(members '.spec.template.spec.volumes | [.[].projected.sources[]?.secret.name]')"
+equals "the archiver" '["example.org/raftd:v1-offsite","-keep=7d","-every=5s","2Gi","bucket","bucket-login"]' \
+    "$(archiver '[.containers[0] | .image, .args[:2][], .resources.limits.memory] + [.serviceAccountName, .volumes[2].secret.secretName]')"
+equals "its placement" '[{"podAffinity":{}},"far","archive",2,"low"]' \
+    "$(archiver '[.affinity, .nodeSelector.site, .tolerations[].key, .topologySpreadConstraints[].maxSkew, .priorityClassName]')"
+equals "its additions" '["HTTPS_PROXY","cloud","roots","roots","tunnel","before"]' "$(archiver "$additions")"
+equals "its volume" '["slow","3Gi"]' \
+    "$(query all.json StatefulSet prod-raftd-archiver '.spec.volumeClaimTemplates[].spec | [.storageClassName, .resources.requests.storage]')"
+save plain.json --set archiver.enabled=true,serviceAccount.create=true,service.type=LoadBalancer
+equals "by default, it shares the members' account" '"prod-raftd""prod-raftd""prod-raftd"' \
+    "$(jq -j '.[] | (select(.kind == "ServiceAccount").metadata.name), .spec.template.spec.serviceAccountName | values | tojson' plain.json)"
+equals "members behind a load balancer forward writes" 1 \
+    "$(query plain.json StatefulSet prod-raftd '.spec.template.spec.containers[0].env[] | select(.name == "RAFTD_FORWARD").value')"
 equals "without uploads, it needs neither their image nor their Secret" "[\"raftd:$version\",2,\"tmp\",\"admin\"]" \
     "$(query plain.json StatefulSet prod-raftd-archiver '.spec.template.spec | [.containers[0] | .image, (.args | length)] + [.volumes[].name]')"
 save single.json --set replicas=1,options.rejoin=true
@@ -116,14 +179,31 @@ equals "each selector has the release's name" '["prod-raftd","prod-raftd-archive
 save restore.json -f all.yaml --set restorePod=true
 equals "the pod for a restore comes only with its claims" "backups-prod-raftd-0 data-prod-raftd-0 prod-raftd-restore" \
     "$(jq -r '.[].metadata.name' restore.json | sort | xargs)"
-
+equals "it does not need an account that was uninstalled" null "$(query restore.json Pod prod-raftd-restore .spec.serviceAccountName)"
 equals "a ResourceQuota admits that pod" 1Gi "$(query restore.json Pod prod-raftd-restore '.spec.containers[0].resources.limits.memory')"
+
+save secrets.json -f all.yaml --set credentials.source=chart
+equals "each kind of object has the namespace and the labels" '10 [["shop","ops"]]' \
+    "$(jq -rs 'add | "\(map(.kind) | unique | length) \(map(.metadata | [.namespace, .labels.owner]) | unique)"' secrets.json restore.json)"
+
+# ---- as a dependency ----
+
+mkdir -p shop/charts && cp -r "$chart" shop/charts/raftd
+printf '%s\n' 'apiVersion: v2' 'name: shop' 'version: 1.0.0' \
+    'dependencies: [{name: raftd, version: "*", condition: raftd.enabled}]' >shop/Chart.yaml
+echo '{raftd: {credentials: {source: existing}}, global: {site: a}}' >shop/values.yaml
+count_members() { helm template shop shop "$@" >objects && awk '/^kind: StatefulSet/ { n++ } END { print n + 0 }' objects; }
+equals "a dependency is enabled by default" 1 "$(count_members)"
+equals "and by its condition" 1 "$(count_members --set raftd.enabled=true)"
+equals "which can also omit it" 0 "$(count_members --set raftd.enabled=false)"
 
 # ---- monitoring ----
 
 port=$(query all.json ServiceMonitor prod-raftd '.spec.endpoints[0].port')
 equals "the monitor's port is that of -metrics, in the headless Service alone" "prod-raftd-members $(variable RAFTD_METRICS)" \
     "$(jq -r ".[] | select(.kind == \"Service\") | \"\(.metadata.name) *:\(.spec.ports[] | select(.name == \"$port\").port)\"" all.json)"
+equals "its interval and labels" '["1m","prometheus"]' \
+    "$(query all.json ServiceMonitor prod-raftd '[.spec.endpoints[0].interval, .metadata.labels.release]')"
 query all.json PrometheusRule prod-raftd .spec >rules.yml
 equals "all alerts are there" "$(grep -c -- '- alert:' "$top/scripts/alerts/raftd.rules.yml")" \
     "$(jq '[.groups[].rules[].alert | values] | length' rules.yml)"
@@ -163,6 +243,42 @@ start 1 -secret secret -users users -tls-cert cert.pem -tls-ca ca.pem -tls-clien
 eventually "a member accepts them, and the administrator" 10 \
     "$build/raftctl" -servers "localhost:$(port 1)" -ca ca.pem -cert admin.pem user list
 
+# ---- cert-manager's credentials, from an intermediate CA ----
+
+# issue SECRET ISSUER NAME OPENSSL-OPTION...: writes the Secret's keys as cert-manager does.
+issue() {
+    mkdir "$1" && cp root.crt "$1/ca.crt" &&
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj "/CN=$3" -CA "$2/tls.crt" \
+            -CAkey "$2/tls.key" -keyout "$1/tls.key" -out "$1/tls.crt" "${@:4}" 2>/dev/null &&
+        { [ "$2" = root ] || cat "$2/tls.crt" >>"$1/tls.crt"; }
+}
+
+# project VOLUME: writes the files of the members' volume to a directory of that name.
+project() {
+    mkdir "$1" && members ".spec.template.spec.volumes[] | select(.name == \"$1\").projected.sources[].secret |
+        .name as \$name | .items[] | \"\(\$name)/\(.key) $1/\(.path)\"" | xargs -n 2 cp
+}
+
+mkdir root shared
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=root -keyout root/tls.key -out root.crt 2>/dev/null
+cp root.crt root/tls.crt
+leaf=(-addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost)
+issue ours root ours && issue servers ours servers "${leaf[@]}" && issue boss ours admin "${leaf[@]}"
+issue theirs root theirs && issue sibling theirs admin "${leaf[@]}"
+cp secret users shared && cp ours/tls.crt shared/ca.pem
+check "the members' volume is filled" project member
+check "and the administrator's" project admin
+mounted() { variable "$1" | sed 's|/etc/raftd/|member/|; s|/etc/raftctl/|admin/|'; }
+start 2 -secret "$(mounted RAFTD_SECRET)" -users "$(mounted RAFTD_USERS)" -tls-cert "$(mounted RAFTD_TLS_CERT)" \
+    -tls-key "$(mounted RAFTD_TLS_KEY)" -tls-ca "$(mounted RAFTD_TLS_CA)" -tls-client-ca "$(mounted RAFTD_TLS_CLIENT_CA)"
+list_users() { "$build/raftctl" -servers "localhost:$(port 2)" -ca "$(mounted RAFTCTL_CA)" -cert "$1" -key "$2" user list; }
+eventually "a member accepts the administrator" 10 list_users "$(mounted RAFTCTL_CERT)" "$(mounted RAFTCTL_KEY)"
+check "but not the admin of another issuer under the same root" fails list_users sibling/tls.crt sibling/tls.key
+
+cp "$containers/cert-manager.yaml" parser/objects && parse >example.json
+equals "the example's CA keeps its key, and lasts ten years" '[true,"Never","87600h"]' \
+    "$(query example.json Certificate raftd-ca '.spec | [.isCA, .privateKey.rotationPolicy, .duration]')"
+
 # ---- refusals ----
 
 refused 'For Argo CD, set credentials.source' --set credentials.source=chart
@@ -173,6 +289,12 @@ refused 'size' --set volumes.data.size=10GB
 refused 'max_db_size' --set options.max_db_size=1
 refused 'options.cluster cannot be set' --set options.cluster=a
 refused 'selects the members' --set 'podLabels.app\.kubernetes\.io/name=a'
+refused 'selects the members' --set 'commonLabels.app\.kubernetes\.io/name=a'
+refused 'extraEnv cannot set RAFTD_TLS_CLIENT_CA' --set 'extraEnv[0].name=RAFTD_TLS_CLIENT_CA'
+refused 'name' --set 'extraVolumes[0].emptyDir.medium=Memory'
+refused 'condition: raftd.enabled' --set enabled=false
+refused 'service.type' --set service.type=ExternalName
+refused 'needs serviceAccount.create' --set serviceAccount.annotations.role=a
 refused 'needs archiver.enabled' --set archiver.upload.remote=s3:b
 refused 'remote' --set archiver.enabled=true,archiver.upload.remote=/mnt
 refused 'options.rejoin=false' --set 'removedMembers={prod-raftd-2}'

@@ -16,6 +16,33 @@
 {{- .Values.credentials.tlsSecret | default (print (include "raftd.name" .) "-tls") -}}
 {{- end }}
 
+{{/* Empty for the namespace's default account. */}}
+{{- define "raftd.serviceAccount" -}}
+{{- .Values.serviceAccount.name | default (ternary (include "raftd.name" .) "" .Values.serviceAccount.create) -}}
+{{- end }}
+
+{{/* Takes the root context, an object's name, and optionally a map of further labels. */}}
+{{- define "raftd.metadata" -}}
+{{- $root := first . -}}
+{{- $labels := dict "app.kubernetes.io/name" (include "raftd.name" $root) -}}
+{{- range slice . 2 }}{{ $labels = mergeOverwrite $labels . }}{{ end -}}
+name: {{ index . 1 | quote }}
+namespace: {{ quote $root.Release.Namespace }}
+labels:
+  {{- toYaml (merge $labels $root.Values.commonLabels) | nindent 2 }}
+{{- end }}
+
+{{/* Takes the root context, and the name by which the pods are selected. */}}
+{{- define "raftd.podMetadata" -}}
+{{- $values := (first .).Values -}}
+labels:
+  {{- toYaml (merge (dict "app.kubernetes.io/name" (last .)) $values.podLabels $values.commonLabels) | nindent 2 }}
+{{- with $values.podAnnotations }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
 {{- define "raftd.tag" -}}
 {{- .Values.image.tag | default .Chart.AppVersion -}}
 {{- end }}
@@ -40,18 +67,24 @@ https://{{ range $n := until (int .Values.replicas) }}{{ if $n }},{{ end }}{{ in
 {{- end }}
 {{- end }}
 
-{{/* The CA's key is not among these, even if the Secret has it. */}}
+{{/* Not ca.crt: cert-manager puts the root there, which also vouches for its other issuers. The
+     cluster's own CA is ca.pem in the members' Secret. */}}
 {{- define "raftd.tlsItems" -}}
-[{key: tls.crt, path: cert.pem}, {key: tls.key, path: key.pem}, {key: ca.crt, path: ca.pem}]
+[{key: tls.crt, path: cert.pem}, {key: tls.key, path: key.pem}]
 {{- end }}
 
 {{- define "raftd.adminVolume" -}}
 {{- if eq .Values.credentials.source "cert-manager" -}}
 - name: admin
-  secret:
-    secretName: {{ include "raftd.adminSecret" . }}
+  projected:
     defaultMode: 288
-    items: {{ include "raftd.tlsItems" . }}
+    sources:
+      - secret:
+          name: {{ include "raftd.adminSecret" . }}
+          items: {{ include "raftd.tlsItems" . }}
+      - secret:
+          name: {{ include "raftd.memberSecret" . }}
+          items: [{key: ca.pem, path: ca.pem}]
 {{- else -}}
 - {name: admin, secret: {secretName: {{ include "raftd.adminSecret" . }}, defaultMode: 288}}
 {{- end }}
@@ -59,7 +92,7 @@ https://{{ range $n := until (int .Values.replicas) }}{{ if $n }},{{ end }}{{ in
 
 {{/* The settings that all pods share. */}}
 {{- define "raftd.pod" -}}
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ .Values.serviceAccount.automount }}
 enableServiceLinks: false
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
@@ -99,6 +132,11 @@ storageClassName: {{ quote . }}
 {{- end }}
 resources:
   requests: {storage: {{ .size }}}
+{{- end }}
+
+{{/* Takes an option's name. */}}
+{{- define "raftd.variable" -}}
+RAFTD_{{ upper . | replace "-" "_" }}
 {{- end }}
 
 {{/* Takes an option's value. Helm reads the numbers of a values file as floating point, and

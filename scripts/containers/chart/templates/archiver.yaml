@@ -1,6 +1,6 @@
 {{- if and .Values.archiver.enabled (not .Values.restorePod) }}
-{{- $name := include "raftd.name" . }}
-{{- $labels := printf "{app.kubernetes.io/name: %s-archiver}" $name }}
+{{- $name := print (include "raftd.name" .) "-archiver" }}
+{{- $labels := dict "app.kubernetes.io/name" $name }}
 {{- $archiver := .Values.archiver }}
 {{- $upload := $archiver.upload }}
 {{- $tag := include "raftd.tag" . }}
@@ -9,28 +9,26 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}-archiver
-  labels: {{ $labels }}
+  {{- include "raftd.metadata" (list $ $name $labels) | nindent 2 }}
 spec:
-  serviceName: {{ $name }}-archiver
+  serviceName: {{ $name }}
   replicas: 1
   # With the default policy, no upgrade could replace a pod that fails to start.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {app.kubernetes.io/name: {{ $name }}}
   template:
     metadata:
-      labels:
-        {{- toYaml (merge (dict "app.kubernetes.io/name" (print $name "-archiver")) .Values.podLabels) | nindent 8 }}
-      {{- with .Values.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "raftd.podMetadata" (list $ $name) | nindent 6 }}
     spec:
       {{- include "raftd.pod" . | nindent 6 }}
       {{- with include "raftd.placement" $archiver }}{{ trim . | nindent 6 }}{{ end }}
-      {{- with $archiver.serviceAccountName }}
+      {{- with $archiver.serviceAccountName | default (include "raftd.serviceAccount" .) }}
       serviceAccountName: {{ quote . }}
+      {{- end }}
+      {{- with $archiver.initContainers }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: archiver
@@ -50,6 +48,11 @@ spec:
             {{- with $upload.remote }}
             - {name: OFFSITE_REMOTE, value: {{ quote . }}}
             {{- end }}
+            {{- with $archiver.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with $archiver.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           resources:
             {{- toYaml $archiver.resources | nindent 12 }}
           {{- include "raftd.container" . | nindent 10 }}
@@ -60,16 +63,19 @@ spec:
             {{- if $upload.remote }}
             - {name: offsite, mountPath: /etc/raftd, readOnly: true}
             {{- end }}
+            {{- with $archiver.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with $archiver.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         {{- include "raftd.adminVolume" . | nindent 8 }}
         {{- if $upload.remote }}
         - name: offsite
           secret:
-            secretName: {{ $upload.secret | default (print $name "-offsite") }}
+            secretName: {{ $upload.secret | default (print (include "raftd.name" .) "-offsite") }}
             defaultMode: 288
             items: [{key: recipients, path: recipients}, {key: rclone.conf, path: rclone.conf}]
         {{- end }}
+        {{- with $archiver.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: archive

@@ -5,7 +5,7 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ .name }}
+  {{- include "raftd.metadata" (list .root .name) | nindent 2 }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: {{ quote .order }}
@@ -51,7 +51,7 @@ data:
 {{- end }}
 {{- end }}
 {{- $ca = genCAWithKey (print $name " CA") $days (genPrivateKey "ecdsa") }}
-{{- include "raftd.secret" (dict "name" $caName "order" 0 "type" "kubernetes.io/tls" "files" (dict "tls.crt" $ca.Cert "tls.key" $ca.Key)) }}
+{{- include "raftd.secret" (dict "root" $ "name" $caName "order" 0 "type" "kubernetes.io/tls" "files" (dict "tls.crt" $ca.Cert "tls.key" $ca.Key)) }}
 {{- end }}
 
 {{- if not $member }}
@@ -66,12 +66,12 @@ data:
 {{/* Helm's certificates are also valid for clients, so the common name must not be that of a user. */}}
 {{- $cert := genSignedCertWithKey (print $name " member") $addresses $hosts $days $ca (genPrivateKey "ecdsa") }}
 {{- $files := dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key) "secret" (print (randBytes 32 | sha256sum) "\n") "users" "admin admin\n" }}
-{{- include "raftd.secret" (dict "name" $memberName "order" 1 "hosts" $settings "files" $files) }}
+{{- include "raftd.secret" (dict "root" $ "name" $memberName "order" 1 "hosts" $settings "files" $files) }}
 {{- end }}
 
 {{- if not $admin }}
 {{- $cert := genSignedCertWithKey "admin" nil nil $days $ca (genPrivateKey "ecdsa") }}
-{{- include "raftd.secret" (dict "name" $adminName "order" 1 "files" (dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key))) }}
+{{- include "raftd.secret" (dict "root" $ "name" $adminName "order" 1 "files" (dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key))) }}
 {{- end }}
 
 {{- end }}

@@ -5,16 +5,26 @@
 {{- $options := dict "rejoin" true "join-timeout" "10m" }}
 {{- if .Values.archiver.enabled }}{{ $_ := set $options "expect-archive" true }}{{ end }}
 {{- if .Values.monitoring.serviceMonitor }}{{ $_ := set $options "metrics" "*:4002" }}{{ end }}
+{{- /* Clients outside Kubernetes cannot follow a redirect to the leader's pod. */}}
+{{- if ne .Values.service.type "ClusterIP" }}{{ $_ := set $options "forward" true }}{{ end }}
 {{- range $option, $value := .Values.options }}{{ $_ := set $options $option $value }}{{ end }}
+{{- /* A variable must not occur twice, so extraEnv replaces an option. */}}
+{{- range .Values.extraEnv }}
+{{- if hasPrefix "RAFTD_" .name }}{{ $_ := unset $options (trimPrefix "RAFTD_" .name | lower | replace "_" "-") }}{{ end }}
+{{- end }}
 {{- /* raftd refuses -rejoin without other members. */}}
 {{- if eq (int .Values.replicas) 1 }}{{ $_ := unset $options "rejoin" }}{{ end -}}
 # The Service for clients, which routes to the members that are ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  labels: {{ $labels }}
+  {{- include "raftd.metadata" (list $ $name) | nindent 2 }}
+  {{- with .Values.service.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  type: {{ .Values.service.type }}
   selector: {{ $labels }}
   ports:
     - {name: client, port: 4001}
@@ -23,8 +33,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-members
-  labels: {{ $labels }}
+  {{- include "raftd.metadata" (list $ (print $name "-members")) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -39,8 +48,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $name }}
-  labels: {{ $labels }}
+  {{- include "raftd.metadata" (list $ $name) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
@@ -49,8 +57,7 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  labels: {{ $labels }}
+  {{- include "raftd.metadata" (list $ $name) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }} # RAFTD_CLUSTER lists all replicas
@@ -60,15 +67,13 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels:
-        {{- toYaml (merge (dict "app.kubernetes.io/name" $name) .Values.podLabels) | nindent 8 }}
-      {{- with .Values.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "raftd.podMetadata" (list $ $name) | nindent 6 }}
     spec:
       {{- include "raftd.pod" . | nindent 6 }}
       {{- with include "raftd.placement" .Values }}{{ trim . | nindent 6 }}{{ end }}
+      {{- with include "raftd.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       {{- if not .Values.affinity }}
       # Anti-affinity is only preferred, so that the members also run on a single node.
       affinity:
@@ -79,6 +84,10 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {{ $labels }}
+      {{- end }}
+      {{- with .Values.initContainers }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: raftd
@@ -91,7 +100,7 @@ spec:
             - name: RAFTD_CLUSTER
               value: {{ include "raftd.servers" . }}
             {{- range $option, $value := $options }}
-            - {name: RAFTD_{{ upper $option | replace "-" "_" }}, value: {{ include "raftd.optionValue" $value }}}
+            - {name: {{ include "raftd.variable" $option }}, value: {{ include "raftd.optionValue" $value }}}
             {{- end }}
             - {name: RAFTD_SECRET, value: /etc/raftd/secret}
             - {name: RAFTD_USERS, value: /etc/raftd/users}
@@ -105,6 +114,11 @@ spec:
             # For kubectl exec {{ $name }}-0 -- raftctl status
             - {name: RAFTCTL_SERVERS, value: "$(RAFTD_CLUSTER)"}
             {{- include "raftd.adminEnv" . | nindent 12 }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: client, containerPort: 4001}
             - {name: peer, containerPort: 14001}
@@ -135,6 +149,8 @@ spec:
             - {name: backups, mountPath: /var/backups/raftd}
             - {name: member, mountPath: /etc/raftd, readOnly: true}
             - {name: admin, mountPath: /etc/raftctl, readOnly: true}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       # raftd rejects a world-readable secret or key. 288 is mode 0440.
       volumes:
         {{- if $certManager }}
@@ -144,7 +160,7 @@ spec:
             sources:
               - secret:
                   name: {{ include "raftd.memberSecret" . }}
-                  items: [{key: secret, path: secret}, {key: users, path: users}]
+                  items: [{key: secret, path: secret}, {key: users, path: users}, {key: ca.pem, path: ca.pem}]
               - secret:
                   name: {{ include "raftd.tlsSecret" . }}
                   items: {{ include "raftd.tlsItems" . }}
@@ -152,6 +168,7 @@ spec:
         - {name: member, secret: {secretName: {{ include "raftd.memberSecret" . }}, defaultMode: 288}}
         {{- end }}
         {{- include "raftd.adminVolume" . | nindent 8 }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,15 +1,12 @@
 {{- if not .Values.restorePod }}
 {{- $name := include "raftd.name" . }}
-{{- $labels := merge (dict "app.kubernetes.io/name" $name) .Values.monitoring.labels }}
 {{- if .Values.monitoring.serviceMonitor }}
 ---
 # Only the headless Service has this port. It also lists the members that are not ready.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ $name }}
-  labels:
-    {{- toYaml $labels | nindent 4 }}
+  {{- include "raftd.metadata" (list $ $name .Values.monitoring.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: {{ $name }}}
@@ -29,9 +26,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
-  labels:
-    {{- toYaml $labels | nindent 4 }}
+  {{- include "raftd.metadata" (list $ $name .Values.monitoring.labels) | nindent 2 }}
 spec:
   {{- .Files.Get "raftd.rules.yml" | replace `"raftd(-etcd)?"` `"raftd(-etcd|/.+)?"` | trim | nindent 2 }}
 {{- end }}

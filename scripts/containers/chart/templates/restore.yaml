@@ -1,11 +1,12 @@
 {{- if .Values.restorePod }}
 {{- $name := include "raftd.name" . }}
+{{- $pod := print $name "-restore" }}
 {{- range $volume := list "data" "backups" }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: {{ $volume }}-{{ $name }}-0
+  {{- include "raftd.metadata" (list $ (printf "%s-%s-0" $volume $name)) | nindent 2 }}
   annotations: {helm.sh/resource-policy: keep}
 spec:
   {{- include "raftd.claim" (get $.Values.volumes $volume) | nindent 2 }}
@@ -14,10 +15,14 @@ spec:
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ $name }}-restore
+  {{- include "raftd.metadata" (list $ $pod (dict "app.kubernetes.io/name" $pod)) | nindent 2 }}
 spec:
   {{- include "raftd.pod" . | nindent 2 }}
   {{- with include "raftd.placement" .Values }}{{ trim . | nindent 2 }}{{ end }}
+  {{- /* An account that the chart creates does not exist while the release is uninstalled. */}}
+  {{- if and .Values.serviceAccount.name (not .Values.serviceAccount.create) }}
+  serviceAccountName: {{ quote .Values.serviceAccount.name }}
+  {{- end }}
   containers:
     - name: raftd
       image: {{ .Values.image.repository }}:{{ include "raftd.tag" . }}
