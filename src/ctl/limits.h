@@ -353,7 +353,8 @@ constexpr uint64_t PROOF_GRACE_MS = ARCHIVE_DAY_MS / 4;
 constexpr uint64_t PROOF_RETRY_MAX_MS = 60 * 60 * 1000;
 /* Minimum time for which a disproof is reported, so that a scrape and an alert catch it. */
 constexpr uint64_t PROOF_HOLD_MS = 15 * 60 * 1000;
-/* The pause after a check of the files is this multiple of its duration, within these bounds. */
+/* The pause after a check of the files is this multiple of its CPU time, within these bounds. Its
+ * duration would include the time for which a busy machine made it wait. */
 constexpr unsigned PROOF_CHECK_PAUSE_FACTOR = 200;
 constexpr uint64_t PROOF_CHECK_PAUSE_MIN_MS = 10000;
 constexpr uint64_t PROOF_CHECK_PAUSE_MAX_MS = 60 * 60 * 1000;

@@ -5,7 +5,9 @@
 #include <inttypes.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 
 #include "base/check.h"
@@ -193,9 +195,17 @@ static void collect_proof(struct proofs *p)
     save_results(p);
 }
 
-static void collect_check(struct proofs *p)
+static uint64_t cpu_ms_of(const struct rusage *usage)
 {
-    const uint64_t pause_ms = (clock_now_ms() - p->start_ms) * PROOF_CHECK_PAUSE_FACTOR;
+    struct timeval sum;
+
+    timeradd(&usage->ru_utime, &usage->ru_stime, &sum);
+    return (uint64_t)sum.tv_sec * 1000 + (uint64_t)sum.tv_usec / 1000;
+}
+
+static void collect_check(struct proofs *p, uint64_t cpu_ms)
+{
+    const uint64_t pause_ms = cpu_ms * PROOF_CHECK_PAUSE_FACTOR;
 
     p->check_ms = clock_now_ms() + MIN(MAX(pause_ms, PROOF_CHECK_PAUSE_MIN_MS), PROOF_CHECK_PAUSE_MAX_MS);
     if (p->job.report->end == END_FAILED)
@@ -208,13 +218,15 @@ static void collect_check(struct proofs *p)
 
 bool proofs_collect(struct proofs *p)
 {
-    if (p->child == 0 || waitpid(p->child, NULL, WNOHANG) == 0)
+    struct rusage usage = {};
+
+    if (p->child == 0 || wait4(p->child, NULL, WNOHANG, &usage) == 0)
         return false;
     p->child = 0;
     if (p->job.task == TASK_PROOF)
         collect_proof(p);
     else
-        collect_check(p);
+        collect_check(p, cpu_ms_of(&usage));
     return p->job.report->has_lost_file || p->job.report->has_set_aside;
 }
 
@@ -238,7 +250,6 @@ static void start_child(struct proofs *p, enum proof_task task)
 {
     *p->job.report = (struct proof_report){.end = END_FAILED};
     p->job.task = task;
-    p->start_ms = clock_now_ms();
 
     const pid_t child = job_fork();
     if (child == 0)
@@ -248,7 +259,7 @@ static void start_child(struct proofs *p, enum proof_task task)
     else if (task == TASK_PROOF)
         note_failure(p, "no process can be started");
     else
-        collect_check(p);
+        collect_check(p, 0);
 }
 
 static void start_proof_if_due(struct proofs *p)

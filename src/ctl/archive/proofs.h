@@ -27,7 +27,6 @@ struct proofs {
     uint64_t check_ms; /* when the next check of the files is due, by clock_now_ms */
 
     pid_t child;          /* 0: none */
-    uint64_t start_ms;    /* of the child, by clock_now_ms */
     uint64_t modified_ns; /* of the file of job.base */
     struct backoff retry; /* delays proofs after one without a result */
     struct backoff pause; /* delays proofs and checks after a corrupt file */
