@@ -169,13 +169,20 @@ static enum err read_source(struct conversion *c, struct why *why)
     return err;
 }
 
-/* etcd's files cannot require client certificates; only its flags do. */
 static enum err check_auth(const struct conversion *c, struct why *why)
 {
     const struct export_auth_info *auth = &export_info(c->export)->auth;
+    const bool had_users_file = auth->mode == AUTH_MODE_USERS && !c->backup->header.metadata.auth.is_on;
 
-    if (c->ignores_auth || auth->is_enabled || !auth_mode_needs_credentials(auth->mode))
+    if (c->ignores_auth)
         return 0;
+    if (had_users_file && c->users_file == NULL)
+        return why_set(why, ERR_REFUSED,
+                       "the cluster had a users file. Without it, its users would be missing, and the stored users "
+                       "that it shadows could log in again: add -users FILE, or accept that with -ignore-backup-auth");
+    if (auth->is_enabled || !auth_mode_needs_credentials(auth->mode))
+        return 0;
+    /* etcd's files cannot require client certificates; only its flags do. */
     return why_set(why, ERR_REFUSED,
                    "the cluster required client certificates, which a snapshot cannot require: enable authentication "
                    "with -users FILE or -root-password FILE, or convert with -ignore-backup-auth and start etcd with "
@@ -271,9 +278,6 @@ static void print_authentication(const struct conversion *c, const struct export
     if (c->token_users.size > 0)
         printf("etcd has no tokens. These users need a password (etcdctl user passwd) or a certificate:\n%.*s",
                (int)c->token_users.size, (const char *)c->token_users.data);
-    if (auth->mode == AUTH_MODE_USERS && !c->backup->header.metadata.auth.is_on && c->users_file == NULL)
-        printf("Warning: the cluster had a users file. Its users are missing, and the stored users that it\n"
-               "shadows can log in again. Convert again with -users FILE.\n");
     if (auth->has_added_root)
         printf("etcd needs an administrator named root, so the snapshot has one, without a password.\n");
     if (auth->inactive_users > 0)
@@ -354,7 +358,7 @@ int convert_main(int argc, char **argv)
         .options = {{"users", "FILE", "enable authentication, and include the users of this file", NULL, &c.users_file},
                     {"root-password", "FILE", "enable authentication, with this password for root", NULL,
                      &c.password_file},
-                    {"ignore-backup-auth", NULL, "convert data that only client certificates protected",
+                    {"ignore-backup-auth", NULL, "convert without the users file or the required certificates",
                      &c.ignores_auth, NULL}},
         .operands = {"BACKUP or DATADIR", "FILE"},
     };

@@ -156,7 +156,10 @@ cp body scheduled.lines
 kill9 1
 does_not_start 1 '-users FILE, or with -ignore-backup-auth'
 does_not_start 1 '-users FILE' "${with_ca[@]}"
-matches "convert knows it, too" 'authentication is enabled' "$("$raftd" convert node.1 converted.db)"
+matches "convert knows it, too" 'had a users file.*-users FILE.*status 1' "$("$raftd" convert node.1 converted.db 2>&1 || echo "status $?")"
+check "and writes nothing" [ ! -e converted.db ]
+matches "without the file, etcd still needs credentials" 'authentication is enabled' \
+    "$("$raftd" convert -ignore-backup-auth node.1 converted.db)"
 run 1 "${with_users[@]}"
 does_not_start 2 '-users FILE' -secret secret -join "$(at 1)"
 does_not_start 2 '-users FILE' -secret secret -join "$(at 1)" -rejoin -name two

@@ -266,12 +266,13 @@ def a_users_file_keeps_etcd_closed():
     with etcd() as client:
         failure(client.range, key=b"a")
         same(login("old", "old"), None)
-    assert re.search("-users FILE.*-root-password", shell("raftd convert snapshot.db new.db"), re.S)
+    assert "-users FILE" in shell("raftd convert snapshot.db new.db", check=False)
+    assert "-root-password" in shell("raftd convert -ignore-backup-auth snapshot.db new.db")
     for wrong in b"", b"one\ntwo\n", b"x" * 73:
         (HOME / "password").write_bytes(wrong)
         assert "one line" in shell("raftd convert -root-password password snapshot.db new.db", check=False)
     (HOME / "password").write_bytes(b"\xef\xbb\xbfroot\r\n")
-    shell("raftd convert -root-password password snapshot.db new.db; mv new.db snapshot.db")
+    shell("raftd convert -ignore-backup-auth -root-password password snapshot.db new.db; mv new.db snapshot.db")
     restore_with_etcd()
     for server in etcd, raftd:
         with server(stop=signal.SIGTERM) as client:
