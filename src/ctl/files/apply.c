@@ -21,7 +21,8 @@
 struct files {
     const struct arguments *args;
     struct client *client;
-    struct gitignore *git;    /* NULL with -no-gitignore, and by default outside a work tree */
+    struct gitignore *git; /* NULL with -no-gitignore, and outside a work tree */
+    struct gitignore_nested nested;
     struct key_names ignored; /* the files and directories that git ignores */
     bool has_excluded;
     bool has_checked_spelling;
@@ -70,9 +71,7 @@ static struct gitignore *open_git(const struct arguments *args)
 {
     if (args->gitignore && args->no_gitignore)
         errx(EXIT_USAGE, "apply takes -gitignore or -no-gitignore, not both");
-    if (args->no_gitignore)
-        return NULL;
-    if (!args->gitignore && !gitignore_finds_work_tree(args->operands[0]))
+    if (args->no_gitignore || !gitignore_finds_work_tree(args->operands[0]))
         return NULL;
     return gitignore_open(args->operands[0]);
 }
@@ -83,9 +82,11 @@ static bool git_ignores(void *context, struct view name, mode_t type)
     struct files *files = context;
 
     /* git would take a missing directory for a file. Its result for a file within covers it. */
-    if (files->git == NULL || (S_ISDIR(type) && !exists_in(files->args->operands[0], name)))
+    if (files->args->no_gitignore || (S_ISDIR(type) && !exists_in(files->args->operands[0], name)))
         return false;
-    return gitignore_matches(files->git, name);
+    if (files->git != NULL && gitignore_matches(files->git, name))
+        return true;
+    return gitignore_nested_matches(&files->nested, files->args->operands[0], name);
 }
 
 /* An ignored file is left out even without -gitignore, so that the preview cannot print it, and a
@@ -121,6 +122,10 @@ static void refuse_kubernetes_volume(struct directory *directory)
 
 static void object_to_ignored_files(const struct files *files)
 {
+    if (files->args->gitignore && files->git == NULL && files->nested.git == NULL)
+        errx(EXIT_LOCAL_ERROR,
+             "nothing was changed: -gitignore needs git and a work tree, but %s has none. Use -exclude",
+             files->directory.path);
     if (files->ignored.count > 0 && !files->args->gitignore)
         consent_object("git ignores files in %s: %s. Add -gitignore to skip them, or -no-gitignore to publish them",
                        files->directory.path, files->ignored.text);
@@ -304,6 +309,7 @@ int run_apply(struct ctl *ctl)
                                                 .has_only_placeholders = has_only_placeholders(&files.directory)});
     if (files.git != NULL)
         gitignore_close(files.git);
+    gitignore_nested_clear(&files.nested);
     bytes_clear(&files.key);
     bytes_clear(&files.value);
     directory_close(&files.directory);

@@ -557,8 +557,10 @@ static enum directory_change replace_uninterrupted(struct directory *f, const st
     const sigset_t before = directory_block_signals();
     struct stat old;
 
-    if (directory_stat_place(p, &old) && S_ISREG(old.st_mode))
+    if (directory_stat_place(p, &old) && S_ISREG(old.st_mode)) {
         r.old = &old;
+        r.is_flushed = true; /* or a power failure could leave neither value */
+    }
     if (!replace_file(p, &r))
         directory_fail(f, p->reached);
     sigprocmask(SIG_SETMASK, &before, NULL);

@@ -111,6 +111,13 @@ static void add_tracked(struct gitignore *g, char *name)
     }
 }
 
+static bool is_directory(const char *path)
+{
+    struct stat about;
+
+    return stat(path, &about) == 0 && S_ISDIR(about.st_mode);
+}
+
 /* In a submodule or a linked work tree, .git is a file. */
 static bool has_repository(const char *directory)
 {
@@ -123,9 +130,8 @@ bool gitignore_finds_work_tree(const char *directory)
 {
     char *path = realpath(directory, NULL);
     bool is_found = getenv("GIT_WORK_TREE") != NULL;
-    struct stat about;
 
-    if (path == NULL || stat(path, &about) != 0 || !S_ISDIR(about.st_mode)) {
+    if (path == NULL || !is_directory(path)) {
         free(path);
         return false;
     }
@@ -185,4 +191,45 @@ void gitignore_close(struct gitignore *g)
     bytes_clear(&g->query);
     free(g->field);
     free(g);
+}
+
+/* ---- repositories below a directory ---- */
+
+/* Leaves the path of the innermost work tree above `name` in *path, and returns its size within
+ * `name`, or 0 if there is none. */
+static size_t find_nested(const char *directory, struct view name, struct bytes *path)
+{
+    for (size_t size = name.size; size-- > 1;) {
+        if (name.data[size] != '/')
+            continue;
+        bytes_reset(path);
+        bytes_printf(path, "%s/%.*s", directory, (int)size, name.data);
+        bytes_append_char(path, '\0');
+        if (is_directory((const char *)path->data) && has_repository((const char *)path->data))
+            return size;
+    }
+    return 0;
+}
+
+bool gitignore_nested_matches(struct gitignore_nested *n, const char *directory, struct view name)
+{
+    bytes_auto_t path = {.limit = BYTES_NO_LIMIT};
+    const size_t size = find_nested(directory, name, &path);
+
+    if (size == 0)
+        return false;
+    if (n->git == NULL || strcmp(n->directory, (const char *)path.data) != 0) {
+        gitignore_nested_clear(n);
+        n->directory = memcpy(xcalloc(path.size, 1), path.data, path.size);
+        n->git = gitignore_open(n->directory);
+    }
+    return gitignore_matches(n->git, view_of(name.data + size + 1, name.size - size - 1));
+}
+
+void gitignore_nested_clear(struct gitignore_nested *n)
+{
+    if (n->git != NULL)
+        gitignore_close(n->git);
+    free(n->directory);
+    *n = (struct gitignore_nested){};
 }

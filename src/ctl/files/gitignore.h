@@ -18,4 +18,14 @@ bool gitignore_is_tracked(const struct gitignore *g, const char *name);
 bool gitignore_matches(struct gitignore *g, struct view name);
 void gitignore_close(struct gitignore *g);
 
+/* The clones and submodules below a directory have rules of their own. Only the last one that was
+ * needed is open, so the names should arrive in the order of a walk. */
+struct gitignore_nested {
+    struct gitignore *git; /* NULL until a name is within one of them */
+    char *directory;
+};
+/* Like gitignore_matches, for the innermost work tree below `directory` that contains `name`. */
+bool gitignore_nested_matches(struct gitignore_nested *n, const char *directory, struct view name);
+void gitignore_nested_clear(struct gitignore_nested *n);
+
 #endif

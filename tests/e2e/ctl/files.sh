@@ -302,6 +302,15 @@ equals "that directory has the keys" m/port "$(created -prefix m/ map/..data)"
 
 mkdir marked
 printf '\xef\xbb\xbf1' | tee marked/port >marked/token
+for clone in clones/{a,b,b/inner}; do
+    git init -q $clone && echo key.pem >$clone/.git/info/exclude && touch $clone/{key.pem,port}
+done
+touch clones/key.pem
+gives 2 'git ignores files in clones: .*a/key.pem' apply -prefix c/ clones -yes
+equals "each clone below the directory has its own rules" c/a/port,c/b/inner/port,c/b/port,c/key.pem \
+    "$(created -prefix c/ clones -gitignore)"
+equals "also within a work tree" c/inner/port,c/port "$(created -prefix c/ clones/b -gitignore)"
+
 printf '\xff\xfe1\0' >marked/utf-16
 gives 0 '(create m/.*byte-order mark.*){3}' apply -prefix m/ marked -dry-run
 gives 0 '(create m/.*byte-order mark.*){3}' apply -prefix m/ marked -dry-run -diff
@@ -346,6 +355,14 @@ os.setxattr('owned', 'system.posix_acl_default', bytes.fromhex('$acl'))"
         "$(python3 -c "import os; print('system.posix_acl_access' in os.listxattr('owned/port'))")"
 else
     skip_part "the file system has no ACLs"
+fi
+
+if [ -z "$sanitized" ]; then
+    need_shim tests/e2e/tools/iofault.so
+    echo 1 >owned/port
+    echo 'fdatasync:*:EIO' >rules
+    matches "a file is replaced only by one that is on the disk" 'Input/output error.*status 74: 1$' \
+        "$(LD_PRELOAD=$shim IOF_PATH=owned/ IOF_RULES=$dir/rules "$raftctl" export -prefix own/ owned 2>&1; echo "status $?: $(<owned/port)")"
 fi
 
 # The kernel signals the first change of a file in the directory, while the temporary file exists.
