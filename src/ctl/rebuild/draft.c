@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <signal.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +14,7 @@
 #include "ctl/limits.h"
 
 static bool stdout_has_bytes;
+static char last_draft[PATH_MAX];
 
 static bool is_stdout(const struct backup_draft *draft)
 {
@@ -30,12 +33,31 @@ void backup_draft_fail(struct backup_draft *draft, const char *name)
     exit(EXIT_LOCAL_ERROR);
 }
 
+static void remove_and_end(int number)
+{
+    unlink(last_draft);
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/* Nobody would look for secrets in a file of this name. */
+static void remove_at_signal(const char *path)
+{
+    static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+
+    snprintf(last_draft, sizeof last_draft, "%s", path);
+    for (size_t i = 0; i < countof(ending); i++)
+        if (signal(ending[i], remove_and_end) == SIG_IGN) /* as under nohup */
+            signal(ending[i], SIG_IGN);
+}
+
 static FILE *create_beside(struct backup_draft *draft, const char *target)
 {
     snprintf(draft->path, sizeof draft->path, "%s.XXXXXX", target);
     const int fd = mkstemp(draft->path);
     if (fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", target);
+    remove_at_signal(draft->path);
 
     FILE *file = fdopen(fd, "w");
     if (file == NULL)

@@ -1,6 +1,7 @@
 /* draft.h -- a backup that is being written beside the user's file. It gets that file's name only
  * when it is whole and on the disk, so an older backup survives every failure. After an error,
- * these functions remove the draft, and exit with EXIT_LOCAL_ERROR.
+ * these functions remove the draft, and exit with EXIT_LOCAL_ERROR. A termination signal also
+ * removes it.
  *
  * The target "-" is standard output. Bytes that were written there cannot be taken back, so only
  * the exit status tells whether they are a valid backup. */

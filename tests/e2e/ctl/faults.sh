@@ -29,6 +29,10 @@ class Relay(http.server.BaseHTTPRequestHandler):
             print(self.command, self.path, file=relayed)
         if fault == "slow" and self.command == "PUT":
             time.sleep(4)
+        if fault == "hold" and self.path.startswith("/backup"):
+            pathlib.Path("held").touch()
+            self.close_connection = not self.rfile.read()  # until the client has gone
+            return
         if fault == "overtaken" and self.command == "GET":
             member.request("PUT", self.path, "newer")
             member.getresponse().read()
@@ -121,6 +125,15 @@ echo flip >fault
 gives 3 'altered in transit' "${relayed[@]}" backup all.dump
 gives 3 'altered in transit' "${relayed[@]}" backup all.dump -lines
 equals "only the older backup is there" older "$(cat all.dump*)"
+echo hold >fault
+"$raftctl" "${relayed[@]}" backup all.dump &
+saver=$!
+eventually "a backup waits for its data" 10 [ -e held ]
+check "in a temporary file" compgen -G 'all.dump.*'
+kill -TERM $saver
+wait $saver
+equals "which SIGTERM removes" "143 all.dump" "$? $(echo all.dump*)"
+rm held
 stop_writers
 
 # ---- locks that end ----
