@@ -111,13 +111,12 @@ constexpr size_t USERS_WORD_QUOTED_BYTES = 40;
  * members (users/last_uses.h). The most recently active users come first. */
 constexpr unsigned LAST_USES_MAX = 10000;
 /* Number of bytes that each user takes in a member's report of last request times. */
-constexpr size_t LAST_USE_BYTES = 40;
-/* Maximum number of users for which a member reports the last use of an old token. An old token is
- * one that is being replaced (rotated) and is still valid. For any further users, every request
- * counts as a use of the old token. */
-constexpr unsigned OLD_TOKEN_USES_MAX = 2000;
+constexpr size_t LAST_USE_BYTES = 32;
+/* Maximum number of token rotations for which a member reports the last use of each token. For any
+ * further users, every request counts as a use of both. */
+constexpr unsigned ROTATION_USES_MAX = 2000;
 
-static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
+static_assert((LAST_USES_MAX + 2 * ROTATION_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
               "a response keeps space for the activity");
 
 /* ---- /activity and the console ---- */

@@ -649,6 +649,7 @@ static bool visit_name(struct users *users, struct view name, users_visitor *vis
         facts.last_use_s = a->last_use_s;
         facts.is_rotating = facts.source == USER_OF_STORE && a->token_count > 1;
         facts.old_token_use_s = facts.is_rotating ? a->tokens[0].last_use_s : 0;
+        facts.new_token_use_s = facts.is_rotating ? a->tokens[1].last_use_s : 0;
         facts.token_life = a->token_count > 0 ? a->tokens[0].life : (struct token_life){};
         facts.new_token_life = facts.is_rotating ? a->tokens[1].life : (struct token_life){};
     }

@@ -249,9 +249,9 @@ struct user_info {
      * the member started. */
     int64_t last_use_s;
     bool is_rotating; /* true if the user is a stored user with both an old and a new token */
-    /* During a token rotation, the Unix time at which the old token was last used on this member,
-     * or 0 if it has not been used. Unlike in `last_use_s`, an open watch also counts as use. */
-    int64_t old_token_use_s;
+    /* During a token rotation, the Unix time at which each token was last used on this member, or 0
+     * if it has not been used. Unlike in `last_use_s`, an open watch also counts as use. */
+    int64_t old_token_use_s, new_token_use_s;
     struct token_life token_life, new_token_life; /* as in struct auth_record */
 };
 /* A visitor runs while the table is locked, so it must not call any function in this header. The

@@ -3,8 +3,8 @@
  * - "last_uses" maps the checksum of each user's name to the seconds since its last request. Thus
  *   neither the members' clocks nor the lengths of the names matter.
  * - "last_uses_cut" is true if the oldest uses were omitted.
- * - "old_token_uses" is the same map for the old token of each rotation, with null for a token that
- *   was not used. */
+ * - "old_token_uses" and "new_token_uses" are the same map for the two tokens of each rotation,
+ *   with null for a token that was not used. */
 #include "api/users/last_uses.h"
 
 #include <inttypes.h>
@@ -24,7 +24,7 @@ struct use {
     uint64_t name_sum;
     int64_t time_s;
     bool is_rotating;
-    int64_t old_token_time_s;
+    int64_t old_token_time_s, new_token_time_s;
 };
 
 struct field {
@@ -50,7 +50,8 @@ static void collect(void *uses, const struct user_info *facts)
 {
     if (facts->last_use_s == 0)
         return;
-    const struct use use = {sum_of(facts->name), facts->last_use_s, facts->is_rotating, facts->old_token_use_s};
+    const struct use use = {sum_of(facts->name), facts->last_use_s, facts->is_rotating, facts->old_token_use_s,
+                            facts->new_token_use_s};
     bytes_append(uses, &use, sizeof use);
 }
 
@@ -69,7 +70,7 @@ static json_t *age_of(int64_t time_s, int64_t now_s)
 void last_uses_add_to_response(struct users *users, json_t *response)
 {
     bytes_auto_t collected = {.limit = BYTES_NO_LIMIT};
-    json_t *ages = json_object(), *old_token_ages = json_object();
+    json_t *ages = json_object(), *old_token_ages = json_object(), *new_token_ages = json_object();
 
     users_visit(users, collect, &collected);
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
@@ -81,10 +82,13 @@ void last_uses_add_to_response(struct users *users, json_t *response)
         const struct field field = field_of(uses[i].name_sum);
 
         json_object_set_new(ages, field.text, age_of(uses[i].time_s, now_s));
-        if (uses[i].is_rotating && json_object_size(old_token_ages) < OLD_TOKEN_USES_MAX)
+        if (uses[i].is_rotating && json_object_size(old_token_ages) < ROTATION_USES_MAX) {
             json_object_set_new(old_token_ages, field.text, age_of(uses[i].old_token_time_s, now_s));
+            json_object_set_new(new_token_ages, field.text, age_of(uses[i].new_token_time_s, now_s));
+        }
     }
     json_object_set_new(response, "old_token_uses", old_token_ages);
+    json_object_set_new(response, "new_token_uses", new_token_ages);
     json_object_set_new(response, "last_uses", ages);
     json_add_flag(response, "last_uses_cut", count > LAST_USES_MAX);
 }
@@ -104,24 +108,35 @@ static void keep_least(json_t *min, json_t *ages)
     }
 }
 
+/* If a member does not tell a user's tokens apart, every request counts as a use of both. */
+static void keep_least_of_token(json_t *min, json_t *response, const char *field)
+{
+    json_auto_t *ages = json_object();
+
+    json_object_update(ages, json_object_get(response, "last_uses"));
+    json_object_update(ages, json_object_get(response, field));
+    keep_least(min, ages);
+}
+
 static void add_response(const struct last_uses *uses, json_t *response, const char *member)
 {
     json_t *ages = json_object_get(response, "last_uses");
-    json_t *old_token_ages = json_object_get(response, "old_token_uses");
     const bool is_complete = ages != NULL && !json_is_true(json_object_get(response, "last_uses_cut"));
 
     if (!is_complete)
         json_array_append_new(uses->unheard, json_string(member));
     keep_least(uses->ages, ages);
-    /* A member that has not applied a rotation yet knows only the old token. */
-    json_object_update_missing(old_token_ages, ages);
-    keep_least(uses->old_token_ages, old_token_ages);
+    keep_least_of_token(uses->old_token_ages, response, "old_token_uses");
+    keep_least_of_token(uses->new_token_ages, response, "new_token_uses");
 }
 
 struct last_uses last_uses_gather(struct node *node)
 {
     struct service_survey *survey = service_survey(node);
-    const struct last_uses uses = {.ages = json_object(), .old_token_ages = json_object(), .unheard = json_array()};
+    const struct last_uses uses = {.ages = json_object(),
+                                   .old_token_ages = json_object(),
+                                   .new_token_ages = json_object(),
+                                   .unheard = json_array()};
 
     for (unsigned i = 0; i < survey->cluster.count; i++) {
         json_auto_t *response = rows_of_response(&survey->responses[i]);
@@ -145,5 +160,6 @@ void last_uses_clear(struct last_uses *uses)
 {
     json_decref(uses->ages);
     json_decref(uses->old_token_ages);
+    json_decref(uses->new_token_ages);
     json_decref(uses->unheard);
 }

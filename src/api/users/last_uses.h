@@ -16,10 +16,10 @@ struct node;
 void last_uses_add_to_response(struct users *users, json_t *response);
 
 struct last_uses {
-    /* `ages` has the time since each user's last request. `old_token_ages` covers the users whose
-     * token is being replaced (rotated), and has the time since their last request with the old
-     * token. Read both with last_uses_of. */
-    json_t *ages, *old_token_ages;
+    /* `ages` has the time since each user's last request. For a user whose token is being replaced
+     * (rotated), the other two have the time since the last request with each token. Read them with
+     * last_uses_of. */
+    json_t *ages, *old_token_ages, *new_token_ages;
     json_t *unheard; /* the names of the members whose data is missing */
 };
 /* Sends the activity survey to all members, and merges their responses. The call blocks. */

@@ -136,8 +136,10 @@ static void append_users(struct exchange *x, const struct last_uses *uses, struc
         struct copied_user *user = first;
         json_t *row = row_of(x, &user->facts, last_uses_of(uses->ages, user->facts.name));
 
-        if (user->facts.is_rotating)
+        if (user->facts.is_rotating) {
             json_object_set_new(row, "old_token_last_use_ms", last_uses_of(uses->old_token_ages, user->facts.name));
+            json_object_set_new(row, "new_token_last_use_ms", last_uses_of(uses->new_token_ages, user->facts.name));
+        }
         append_row(out, row);
         if (user->facts.shadows_stored)
             append_row(out, row_of_hidden(x, &user->facts));

@@ -1,4 +1,4 @@
-/* The members report a user's last request, and the last one with the old token. */
+/* The members report a user's last request, and the last one with each token. */
 #include "ctl/users/rotation_use.h"
 
 #include "ctl/args/consent.h"
@@ -29,12 +29,10 @@ static uint64_t age_ms_of(const json_t *user, const char *field)
     return json_is_integer(age) ? (uint64_t)json_integer_value(age) : NEVER;
 }
 
-/* A request after the last one with the old token is taken to have had the new token. */
+/* A member of release 0.9.0 does not report the new token. */
 static uint64_t new_token_age_ms(const json_t *user)
 {
-    const uint64_t age_ms = age_ms_of(user, "last_use_ms");
-
-    return age_ms < age_ms_of(user, "old_token_last_use_ms") ? age_ms : NEVER;
+    return age_ms_of(user, field_exists(user, "new_token_last_use_ms") ? "new_token_last_use_ms" : "last_use_ms");
 }
 
 static void object_to_use(const struct arguments *args, const json_t *user, const json_t *unheard)

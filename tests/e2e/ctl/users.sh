@@ -213,6 +213,13 @@ gives 0 '^1$' -token-file shop.1 get app/a
 gives 2 'old token of web@shop was used' user rotate -finish web@shop
 gives 0 '' user remove web@shop
 
+ctl user add half read -out half.1
+ctl user rotate half -out half.2 2>/dev/null
+gives 0 '^1$' -token-file half.2 get app/a
+gives 0 '^1$' -token-file half.1 get app/a
+gives 2 'new token of half was used' user rotate -cancel half
+gives 0 '' user remove half
+
 # ---- the list says whether the old token is in use ----
 
 ctl user add app read -out app.1
@@ -294,7 +301,7 @@ done
 gives 0 '' user rotate ops -out lost.token
 gives 2 'would lock you out.*new token' user rotate -finish ops -force=in-use
 gives 2 'would lock you out.*old token' user rotate -cancel ops -token-file lost.token -force=in-use
-gives 0 '^$' user rotate -cancel ops
+gives 0 '^$' user rotate -cancel ops -force=in-use # the line above has used the new token
 
 # ---- one whom the file hides cannot log in ----
 
