@@ -1,5 +1,5 @@
 # cert-manager's objects for the release raftd in the namespace store; raftd-containers(7) lists the
-# commands. Anyone who can request a certificate from the issuer raftd-ca can become an administrator.
+# commands. Anyone who can use the issuer raftd-ca can become an administrator.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: {name: raftd-self-signed}

@@ -303,7 +303,7 @@ equals "that directory has the keys" m/port "$(created -prefix m/ map/..data)"
 mkdir marked
 printf '\xef\xbb\xbf1' | tee marked/port >marked/token
 for clone in clones/{a,b,b/inner}; do
-    git init -q $clone && echo key.pem >$clone/.git/info/exclude && touch $clone/{key.pem,port}
+    git init -q "$clone" && echo key.pem >"$clone/.git/info/exclude" && touch "$clone"/{key.pem,port}
 done
 touch clones/key.pem
 gives 2 'git ignores files in clones: .*a/key.pem' apply -prefix c/ clones -yes
