@@ -1,7 +1,7 @@
 # The chart's settings. raftd-containers(7) describes the procedures that use them.
 
-# For "condition: raftd.enabled" in a chart that depends on this one.
-enabled: true
+# For "condition: raftd.enabled" in a chart that depends on this one. A default would override tags.
+# enabled: true
 
 # The name of the Service and the StatefulSet, and the prefix of all other names. The default is
 # RELEASE-raftd, or RELEASE if that contains "raftd". Another name means another cluster.

@@ -254,8 +254,8 @@ type_example helm-cert-manager "$local_image; s/--set /-f usual.yaml &/"
 domain='raftd-members.other.svc' RAFTCTL_SERVERS=raftd.other.svc
 await_voters 3 "three voters are ready with these Secrets"
 for n in 0 1 2; do
-    eventually "raftd-$n takes a write without a redirect" 10 prints 201 \
-        curl -s -m "$patience" --cacert ca.pem --cert admin.pem -o /dev/null -w '%{http_code}' -X PUT -d 1 "https://raftd-$n.$domain:4001/db/via-$n"
+    eventually "raftd-$n takes a write without a redirect" 10 prints 200 \
+        curl -s -m "$patience" --cacert ca.pem --cert admin.pem -o /dev/null -w '%{http_code}' -d 1 "https://raftd-$n.$domain:4001/db/via-$n"
 done
 check "ca.pem is removed" trust null
 refused "an upgrade asks for it" "needs the key ca.pem" upgrade

@@ -190,12 +190,13 @@ equals "each kind of object has the namespace and the labels" '10 [["shop","ops"
 
 mkdir -p shop/charts && cp -r "$chart" shop/charts/raftd
 printf '%s\n' 'apiVersion: v2' 'name: shop' 'version: 1.0.0' \
-    'dependencies: [{name: raftd, version: "*", condition: raftd.enabled}]' >shop/Chart.yaml
+    'dependencies: [{name: raftd, version: "*", condition: raftd.enabled, tags: [store]}]' >shop/Chart.yaml
 echo '{raftd: {credentials: {source: existing}}, global: {site: a}}' >shop/values.yaml
 count_members() { helm template shop shop "$@" >objects && awk '/^kind: StatefulSet/ { n++ } END { print n + 0 }' objects; }
 equals "a dependency is enabled by default" 1 "$(count_members)"
 equals "and by its condition" 1 "$(count_members --set raftd.enabled=true)"
 equals "which can also omit it" 0 "$(count_members --set raftd.enabled=false)"
+equals "as can a tag" 0 "$(count_members --set tags.store=false)"
 
 # ---- monitoring ----
 
@@ -204,6 +205,7 @@ equals "the monitor's port is that of -metrics, in the headless Service alone" "
     "$(jq -r ".[] | select(.kind == \"Service\") | \"\(.metadata.name) *:\(.spec.ports[] | select(.name == \"$port\").port)\"" all.json)"
 equals "its interval and labels" '["1m","prometheus"]' \
     "$(query all.json ServiceMonitor prod-raftd '[.spec.endpoints[0].interval, .metadata.labels.release]')"
+check "the labels can be null" render --set monitoring.rules=true,monitoring.labels=null
 query all.json PrometheusRule prod-raftd .spec >rules.yml
 equals "all alerts are there" "$(grep -c -- '- alert:' "$top/scripts/alerts/raftd.rules.yml")" \
     "$(jq '[.groups[].rules[].alert | values] | length' rules.yml)"
@@ -292,6 +294,7 @@ refused 'selects the members' --set 'podLabels.app\.kubernetes\.io/name=a'
 refused 'selects the members' --set 'commonLabels.app\.kubernetes\.io/name=a'
 refused 'extraEnv cannot set RAFTD_TLS_CLIENT_CA' --set 'extraEnv[0].name=RAFTD_TLS_CLIENT_CA'
 refused 'name' --set 'extraVolumes[0].emptyDir.medium=Memory'
+refused 'extraEnv cannot set DOMAIN' --set 'archiver.extraEnv[0].name=DOMAIN'
 refused 'condition: raftd.enabled' --set enabled=false
 refused 'service.type' --set service.type=ExternalName
 refused 'needs serviceAccount.create' --set serviceAccount.annotations.role=a

@@ -25,7 +25,7 @@
 {{- define "raftd.metadata" -}}
 {{- $root := first . -}}
 {{- $labels := dict "app.kubernetes.io/name" (include "raftd.name" $root) -}}
-{{- range slice . 2 }}{{ $labels = mergeOverwrite $labels . }}{{ end -}}
+{{- range slice . 2 }}{{ $labels = mergeOverwrite $labels (default dict .) }}{{ end -}}
 name: {{ index . 1 | quote }}
 namespace: {{ quote $root.Release.Namespace }}
 labels:

@@ -3,8 +3,8 @@
 {{- $namespace := .Release.Namespace }}
 
 {{/* Helm omits a dependency whose condition is false, and never gets here. */}}
-{{- if not .Values.enabled }}
-{{- fail "enabled=false has an effect only in a dependency: add \"condition: raftd.enabled\" to the other chart's Chart.yaml" }}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail (printf "enabled=false has an effect only in a dependency: add \"condition: %s.enabled\" to the other chart's Chart.yaml" .Chart.Name) }}
 {{- end }}
 
 {{/* A StatefulSet's name can have 52 characters, of which "-archiver" takes 9. */}}
@@ -20,6 +20,12 @@
 {{- end }}
 {{- if has (include "raftd.variable" .) $variables }}
 {{- fail (printf "extraEnv cannot set %s, because the chart depends on this option" (include "raftd.variable" .)) }}
+{{- end }}
+{{- end }}
+
+{{- range concat (default list .Values.extraEnv) (default list .Values.archiver.extraEnv) }}
+{{- if regexMatch "^(NAMESPACE|DOMAIN|OFFSITE_REMOTE|RAFTCTL_(SERVERS|CA|CERT|KEY))$" .name }}
+{{- fail (printf "extraEnv cannot set %s, because the chart sets it" .name) }}
 {{- end }}
 {{- end }}
 
