@@ -25,6 +25,7 @@ struct files {
     struct gitignore_nested nested;
     struct key_names ignored; /* the files and directories that git ignores */
     bool has_excluded;
+    bool has_loose_rules; /* a .gitignore that belongs to no clone below the directory */
     bool has_checked_spelling;
     struct operand prefix;
     struct directory directory;
@@ -93,8 +94,11 @@ static bool git_ignores(void *context, struct view name, mode_t type)
  * confirmation does not publish it. */
 static bool excludes_entry(void *context, struct view name, mode_t type)
 {
+    static const char *const rules[] = {".gitignore", NULL};
     struct files *files = context;
 
+    if (exclusion_matches(rules, name, type) && !gitignore_is_nested(files->args->operands[0], name))
+        files->has_loose_rules = true;
     if (!exclusion_matches(files->args->excludes, name, type)) {
         if (!git_ignores(files, name, type))
             return false;
@@ -120,11 +124,19 @@ static void refuse_kubernetes_volume(struct directory *directory)
     }
 }
 
+/* Outside a work tree, git reads only the rules of the clones below the directory. */
+static bool git_reads_all_rules(const struct files *files)
+{
+    if (files->git != NULL)
+        return true;
+    return files->nested.git != NULL && !files->has_loose_rules;
+}
+
 static void object_to_ignored_files(const struct files *files)
 {
-    if (files->args->gitignore && files->git == NULL && files->nested.git == NULL)
+    if (files->args->gitignore && !git_reads_all_rules(files))
         errx(EXIT_LOCAL_ERROR,
-             "nothing was changed: -gitignore needs git and a work tree, but %s has none. Use -exclude",
+             "nothing was changed: -gitignore needs git and a work tree, but %s is in none. Use -exclude",
              files->directory.path);
     if (files->ignored.count > 0 && !files->args->gitignore)
         consent_object("git ignores files in %s: %s. Add -gitignore to skip them, or -no-gitignore to publish them",

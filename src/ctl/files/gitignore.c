@@ -23,6 +23,7 @@ enum response_field { FIELD_SOURCE, FIELD_LINE, FIELD_PATTERN, FIELD_PATH, FIELD
 
 struct gitignore {
     const char *directory;
+    bool is_nested;
     void *tracked; /* a tsearch tree of the tracked files and their directories */
     pid_t git;
     FILE *socket; /* git's standard input and output */
@@ -41,8 +42,10 @@ static void fail(const struct gitignore *g)
 }
 
 [[noreturn]]
-static void exec_git(const char *directory, enum git_command command)
+static void exec_git(const struct gitignore *g, enum git_command command)
 {
+    if (g->is_nested) /* it names the outer work tree */
+        unsetenv("GIT_WORK_TREE");
     /* A hook inherits these. With GIT_DIR alone, git takes the directory for the top of the work
      * tree, and misses the rules above it. */
     if (getenv("GIT_WORK_TREE") == NULL) {
@@ -51,9 +54,9 @@ static void exec_git(const char *directory, enum git_command command)
     }
     setenv("GIT_FLUSH", "1", 1);
     if (command == GIT_LS_FILES)
-        execlp("git", "git", "-C", directory, "ls-files", "-z", "--recurse-submodules", (char *)NULL);
+        execlp("git", "git", "-C", g->directory, "ls-files", "-z", "--recurse-submodules", (char *)NULL);
     else
-        execlp("git", "git", "-C", directory, "check-ignore", "-z", "--stdin", "--no-index", "--verbose",
+        execlp("git", "git", "-C", g->directory, "check-ignore", "-z", "--stdin", "--no-index", "--verbose",
                "--non-matching", (char *)NULL);
     warn("git");
     _exit(EXIT_NO_COMMAND);
@@ -72,7 +75,7 @@ static void start_git(struct gitignore *g, enum git_command command)
     if (g->git == 0) {
         if (file_redirect(STDIN_FILENO, ends[1]) != 0 || file_redirect(STDOUT_FILENO, ends[1]) != 0)
             _exit(EXIT_NO_COMMAND);
-        exec_git(g->directory, command);
+        exec_git(g, command);
     }
     close(ends[1]);
     g->socket = fdopen(ends[0], "r");
@@ -143,11 +146,11 @@ bool gitignore_finds_work_tree(const char *directory)
     return is_found;
 }
 
-struct gitignore *gitignore_open(const char *directory)
+static struct gitignore *open_work_tree(const char *directory, bool is_nested)
 {
     struct gitignore *g = xcalloc(1, sizeof *g);
 
-    *g = (struct gitignore){.directory = directory, .query.limit = BYTES_NO_LIMIT};
+    *g = (struct gitignore){.directory = directory, .is_nested = is_nested, .query.limit = BYTES_NO_LIMIT};
     start_git(g, GIT_LS_FILES);
     while (read_field(g))
         add_tracked(g, g->field);
@@ -155,6 +158,11 @@ struct gitignore *gitignore_open(const char *directory)
         fail(g);
     start_git(g, GIT_CHECK_IGNORE);
     return g;
+}
+
+struct gitignore *gitignore_open(const char *directory)
+{
+    return open_work_tree(directory, false);
 }
 
 bool gitignore_is_tracked(const struct gitignore *g, const char *name)
@@ -211,6 +219,13 @@ static size_t find_nested(const char *directory, struct view name, struct bytes 
     return 0;
 }
 
+bool gitignore_is_nested(const char *directory, struct view name)
+{
+    bytes_auto_t path = {.limit = BYTES_NO_LIMIT};
+
+    return find_nested(directory, name, &path) > 0;
+}
+
 bool gitignore_nested_matches(struct gitignore_nested *n, const char *directory, struct view name)
 {
     bytes_auto_t path = {.limit = BYTES_NO_LIMIT};
@@ -221,7 +236,7 @@ bool gitignore_nested_matches(struct gitignore_nested *n, const char *directory,
     if (n->git == NULL || strcmp(n->directory, (const char *)path.data) != 0) {
         gitignore_nested_clear(n);
         n->directory = memcpy(xcalloc(path.size, 1), path.data, path.size);
-        n->git = gitignore_open(n->directory);
+        n->git = open_work_tree(n->directory, true);
     }
     return gitignore_matches(n->git, view_of(name.data + size + 1, name.size - size - 1));
 }

@@ -24,6 +24,7 @@ struct gitignore_nested {
     struct gitignore *git; /* NULL until a name is within one of them */
     char *directory;
 };
+bool gitignore_is_nested(const char *directory, struct view name);
 /* Like gitignore_matches, for the innermost work tree below `directory` that contains `name`. */
 bool gitignore_nested_matches(struct gitignore_nested *n, const char *directory, struct view name);
 void gitignore_nested_clear(struct gitignore_nested *n);

@@ -310,6 +310,11 @@ gives 2 'git ignores files in clones: .*a/key.pem' apply -prefix c/ clones -yes
 equals "each clone below the directory has its own rules" c/a/port,c/b/inner/port,c/b/port,c/key.pem \
     "$(created -prefix c/ clones -gitignore)"
 equals "also within a work tree" c/inner/port,c/port "$(created -prefix c/ clones/b -gitignore)"
+rm clones/b/{key.pem,.git/info/exclude}
+equals "and in a hook" c/inner/port,c/port \
+    "$(GIT_DIR=$dir/clones/b/.git GIT_WORK_TREE=$dir/clones/b created -prefix c/ clones/b -gitignore)"
+echo key.pem >clones/.gitignore # git does not read it
+gives 74 'needs git and a work tree' apply -prefix c/ clones -gitignore -exclude .gitignore -yes
 
 printf '\xff\xfe1\0' >marked/utf-16
 gives 0 '(create m/.*byte-order mark.*){3}' apply -prefix m/ marked -dry-run
