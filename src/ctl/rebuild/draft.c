@@ -36,19 +36,23 @@ void backup_draft_fail(struct backup_draft *draft, const char *name)
 static void remove_and_end(int number)
 {
     unlink(last_draft);
-    signal(number, SIG_DFL);
     raise(number);
+    _exit(EXIT_SIGNAL_BASE + number); /* process 1 of a container survives the signal */
 }
 
 /* Nobody would look for secrets in a file of this name. */
 static void remove_at_signal(const char *path)
 {
     static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+    const struct sigaction action = {.sa_handler = remove_and_end, .sa_flags = (int)(SA_RESETHAND | SA_NODEFER)};
 
     snprintf(last_draft, sizeof last_draft, "%s", path);
-    for (size_t i = 0; i < countof(ending); i++)
-        if (signal(ending[i], remove_and_end) == SIG_IGN) /* as under nohup */
-            signal(ending[i], SIG_IGN);
+    for (size_t i = 0; i < countof(ending); i++) {
+        struct sigaction old;
+
+        if (sigaction(ending[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN) /* nohup ignores one */
+            sigaction(ending[i], &action, NULL);
+    }
 }
 
 static FILE *create_beside(struct backup_draft *draft, const char *target)
