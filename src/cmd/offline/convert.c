@@ -172,14 +172,15 @@ static enum err read_source(struct conversion *c, struct why *why)
 static enum err check_auth(const struct conversion *c, struct why *why)
 {
     const struct export_auth_info *auth = &export_info(c->export)->auth;
-    const bool had_users_file = auth->mode == AUTH_MODE_USERS && !c->backup->header.metadata.auth.is_on;
+    const bool lacks_users = auth->mode == AUTH_MODE_USERS && !c->backup->header.metadata.auth.is_on;
 
     if (c->ignores_auth)
         return 0;
-    if (had_users_file && c->users_file == NULL)
+    if (lacks_users && c->users_file == NULL)
         return why_set(why, ERR_REFUSED,
-                       "the cluster had a users file. Without it, its users would be missing, and the stored users "
-                       "that it shadows could log in again: add -users FILE, or accept that with -ignore-backup-auth");
+                       "users would be missing, because the cluster had a users file, or the backup has only keys. "
+                       "Stored users that the file shadows could log in again. Add -users FILE, or accept this with "
+                       "-ignore-backup-auth");
     if (auth->is_enabled || !auth_mode_needs_credentials(auth->mode))
         return 0;
     /* etcd's files cannot require client certificates; only its flags do. */

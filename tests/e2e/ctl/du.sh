@@ -54,7 +54,7 @@ ctl backup - | cat >piped.dump
 equals "a backup is written to a pipe" 0 "${PIPESTATUS[0]}"
 equals "and has the same sizes" "$(ctl du -depth 2 -json)" "$(ctl du -depth 2 -json -from piped.dump)"
 equals "so has one in lines" "$(ctl du app/)" "$(ctl backup -lines - 2>/dev/null | ctl du app/ -from -)"
-"$raftd" convert piped.dump etcd.db >/dev/null 2>&1
+"$raftd" convert -ignore-backup-auth piped.dump etcd.db >/dev/null 2>&1
 equals "and an etcd snapshot" "$(ctl du app/)" "$(ctl du app/ -from etcd.db)"
 matches "a terminal gets no backup" 'standard output is a terminal' "$(on_terminal '' "'$raftctl' backup -")"
 said=$(ctl backup - 2>&1 >/dev/full)
