@@ -15,6 +15,8 @@ prepare_released() {
     # raftd and raftctl look for it beside themselves, where it is installed.
     ln -sf "$top/scripts/offsite/raftd-offsite" "$build/raftd-offsite"
     replace_user_checks "$build/$released_tree/tests/e2e"
+    # This is a step of raftd-upgrading(7), without which the runbook for a standby site ends early.
+    sed -i 's|raftd convert\( /var/lib/raftd\)|raftd convert -ignore-backup-auth\1|' "$build/$released_tree/man/raftd-recovery.7"
     # api/page.sh compares the console that raftd serves with these files.
     rm -rf "$build/$released_tree/src/console"
     cp -r "$top/src/console" "$build/$released_tree/src/console"
