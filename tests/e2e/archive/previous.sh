@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The previous release begins an archive, this one continues it, and the previous one takes it back,
 # while the members are upgraded and downgraded one at a time under writes. Both releases must then
-# rebuild the moments of all three periods, from the archive and from its uploads.
+# rebuild the moments of all three periods, from the archive and from its uploads. Finally, the
+# archive continues through the format upgrade.
 . "$(dirname "$0")/../server/lib.sh"
 has_release "$last_release" || skip "the git history has no release $last_release"
 begin 24
@@ -91,5 +92,31 @@ for place in "$archive" bucket; do
     returned=(backup -archive "$place" -revision "${revisions[returned]}" keys.dump)
     gives 2 'has not recorded the users' "${returned[@]}"
     gives 0 saved "${returned[@]}" -keys-only
+done
+
+# ---- the format upgrade, which the previous release's archiver sees first ----
+
+raftctl=$old/raftctl start_archiver -command ./upload
+start_writer last 1 2 3
+for n in 4 3 2 1; do
+    run "$new/raftd" $n
+    eventually "the cluster takes writes" 10 more_acked_than "$(acked)"
+done
+for n in 1 2 3 4; do eventually "member $n upgrades to format 9" 120 shows $n '"format":9'; done
+eventually "the cluster takes writes in that format" 10 more_acked_than "$(acked)"
+stop_writers
+note_moment compressed 11
+end_archiver TERM
+start_archiver -command ./upload
+check "a counter is incremented" ctl increment counter
+note_moment newest 12
+end_archiver TERM
+every_acked_is_found_everywhere
+check "the files still have each change once" has_each_change_once
+for place in "$archive" bucket; do
+    equals "${place##*/}: there is still one period" 1 "$(ctl backup -archive "$place" -list -json | wc -l)"
+    archive=$place check "${place##*/}: the newest moment is rebuilt" rebuilds newest -revision "${revisions[newest]}"
+    matches "${place##*/}: the changes lead to its last base" $'proven.*intact.*\nstatus 0$' \
+        "$(ctl backup -archive "$place" -verify 2>&1; echo "status $?")"
 done
 finish
