@@ -33,7 +33,7 @@ for with in "gcc -O0" "clang-22 -O1"; do
         continue
     fi
     (cd "$top_srcdir" && "${compiler[@]}" -w -std=gnu23 -D_GNU_SOURCE "-DPACKAGE_VERSION=\"$version\"" -Isrc \
-        "${limits[@]}" "${sources[@]}" -llz4 -lxxhash -lcrypto -lyaml -pthread -o "$work/sim")
+        "${limits[@]}" "${sources[@]}" -llz4 -lxxhash -lcrypto -ljansson -lyaml -pthread -o "$work/sim")
     traces "$work/sim" >"$work/there"
     compared=$((compared + 1))
     if cmp -s "$work/here" "$work/there"; then

@@ -137,8 +137,8 @@ check "which was shortened for it" has_logged 1 "for want of space: member=$smal
 greps_nothing "it was never full" "no space\|little space" "$dir/node.3.log"
 greps_nothing "no write was without history" "keeps no history" "$dir/node.1.log"
 
-# A deletion that only the leader has space to keep.
-equals "keys fill most of the follower's disk" 200 "$(seq -f "key-%g" 200 | put_each 1)"
+# A deletion that only the leader has space to keep, because it needs a copy of the keys.
+equals "keys fill over half of the follower's disk" 260 "$(seq -f "key-%g" 260 | put_each 1)"
 eventually "the follower has them" 20 agrees_with_leader 3
 answers DELETE 1 "/db/?prefix=key-" 200
 deletion=$(number revision)
