@@ -9,7 +9,8 @@ small_disk "$dir/node.4" 64
 small_disk "$dir/node.3" 128
 mkdir "$dir/node.3/ballast" # so it has none: the undo below would fit into one
 
-# put_each N: sets each key on stdin to 256 KiB until one is refused; prints how many were taken.
+# put_each N: sets each key on stdin to the file `value` until one is refused; prints how many
+# were taken.
 put_each() {
     awk -v url="http://localhost:$(port "$1")/db/" -v file="$dir/value" '{
         if (NR > 1) print "next"
@@ -137,8 +138,10 @@ check "which was shortened for it" has_logged 1 "for want of space: member=$smal
 greps_nothing "it was never full" "no space\|little space" "$dir/node.3.log"
 greps_nothing "no write was without history" "keeps no history" "$dir/node.1.log"
 
-# A deletion that only the leader has space to keep, because it needs a copy of the keys.
-equals "keys fill over half of the follower's disk" 260 "$(seq -f "key-%g" 260 | put_each 1)"
+# A deletion that only the leader has space to keep. The history copies values of this size, and
+# only refers to larger ones.
+noise 32000 >"$dir/value"
+equals "keys fill most of the follower's disk" 1600 "$(seq -f "key-%g" 1600 | put_each 1)"
 eventually "the follower has them" 20 agrees_with_leader 3
 answers DELETE 1 "/db/?prefix=key-" 200
 deletion=$(number revision)
