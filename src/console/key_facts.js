@@ -1,4 +1,4 @@
-// What the console tells about a key besides its value: who has last changed it, and when it expires.
+// The facts about a key besides its value: the user who last changed it, and its expiry.
 import {HOME, LINES, ask, askJson, asFailure, parseLines} from './api.js';
 import {encode} from './bytes.js';
 import {readUrl} from './members.js';
