@@ -128,7 +128,7 @@ enum err kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *
 
 enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
-    const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
+    const struct kv_restoring *r = &state->restoring;
     const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
                                                  state->metadata.store_revision};
     const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
@@ -136,11 +136,9 @@ enum err kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *s
     const uint64_t queue[QUEUE_NUMBERS] = {q->begin,         q->end,          q->count,        q->created.keys,
                                            q->created.bytes, q->deleted.keys, q->deleted.bytes};
     const uint64_t values[VALUES_NUMBERS] = {state->values.last_id, state->values.retired_bytes};
-    /* Outside a restore the record "restoring" stays as it is, and need not be written. */
-    const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
     enum err err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
 
-    if (err == 0 && restores)
+    if (err == 0)
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
     if (err == 0 && state->metadata.format >= FORMAT_PACKED)
         err = env_numbers_put(s->env, txn, "queue.extent", queue, queue_numbers(state->metadata.format));
