@@ -40,7 +40,7 @@ static void remove_and_end(int number)
     _exit(EXIT_SIGNAL_BASE + number); /* process 1 of a container survives the signal */
 }
 
-/* Nobody would look for secrets in a file of this name. */
+/* Nobody would look for secrets in a file of this name. An ignored signal stays ignored. */
 static void remove_at_signal(const char *path)
 {
     static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
@@ -50,7 +50,7 @@ static void remove_at_signal(const char *path)
     for (size_t i = 0; i < countof(ending); i++) {
         struct sigaction old;
 
-        if (sigaction(ending[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN) /* nohup ignores one */
+        if (sigaction(ending[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
             sigaction(ending[i], &action, NULL);
     }
 }
