@@ -192,6 +192,8 @@ raftctl_SOURCES = \
 	src/ctl/io/progress.h \
 	src/ctl/io/shell.c \
 	src/ctl/io/shell.h \
+	src/ctl/io/signals.c \
+	src/ctl/io/signals.h \
 	src/ctl/io/spool.c \
 	src/ctl/io/spool.h \
 	src/ctl/io/visible.c \

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -16,6 +15,7 @@
 
 #include "base/clock.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/signals.h"
 #include "ctl/limits.h"
 #include "ctl/process/process_tree.h"
 
@@ -114,17 +114,9 @@ int job_exit_status(int wait_status)
 
 sigset_t job_signals(void)
 {
-    static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
-    sigset_t signals;
+    sigset_t signals = signals_of_termination();
 
-    sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
-    for (size_t i = 0; i < countof(ending); i++) {
-        struct sigaction action;
-
-        if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
-            sigaddset(&signals, ending[i]);
-    }
     return signals;
 }
 

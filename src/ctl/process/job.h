@@ -30,8 +30,7 @@ void job_stop_child(pid_t child);
 /* Converts a status from waitpid(2) to an exit status, as a shell does. */
 int job_exit_status(int wait_status);
 
-/* Returns the set of SIGCHLD and the termination signals. A signal that raftctl is set to ignore,
- * such as SIGHUP under nohup, is left out. */
+/* Returns the set of SIGCHLD and signals_of_termination. */
 sigset_t job_signals(void);
 /* Like sigwaitinfo(2), but returns -1 when clock_now_ms reaches `deadline_ms`. */
 int job_await_signal(const sigset_t *signals, siginfo_t *info, uint64_t deadline_ms);

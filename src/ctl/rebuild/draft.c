@@ -5,12 +5,12 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <signal.h>
-#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "ctl/io/exit_status.h"
+#include "ctl/io/signals.h"
 #include "ctl/limits.h"
 
 static bool stdout_has_bytes;
@@ -40,19 +40,16 @@ static void remove_and_end(int number)
     _exit(EXIT_SIGNAL_BASE + number); /* process 1 of a container survives the signal */
 }
 
-/* Nobody would look for secrets in a file of this name. An ignored signal stays ignored. */
+/* Nobody would look for secrets in a file of this name. */
 static void remove_at_signal(const char *path)
 {
-    static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+    const sigset_t ending = signals_of_termination();
     const struct sigaction action = {.sa_handler = remove_and_end, .sa_flags = (int)(SA_RESETHAND | SA_NODEFER)};
 
     snprintf(last_draft, sizeof last_draft, "%s", path);
-    for (size_t i = 0; i < countof(ending); i++) {
-        struct sigaction old;
-
-        if (sigaction(ending[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
-            sigaction(ending[i], &action, NULL);
-    }
+    for (int number = 1; number < NSIG; number++)
+        if (sigismember(&ending, number) == 1)
+            sigaction(number, &action, NULL);
 }
 
 static FILE *create_beside(struct backup_draft *draft, const char *target)
