@@ -359,7 +359,7 @@ int convert_main(int argc, char **argv)
         .options = {{"users", "FILE", "enable authentication, and include the users of this file", NULL, &c.users_file},
                     {"root-password", "FILE", "enable authentication, with this password for root", NULL,
                      &c.password_file},
-                    {"ignore-backup-auth", NULL, "convert without the users file or the required certificates",
+                    {"ignore-backup-auth", NULL, "convert even if users or required certificates are lost",
                      &c.ignores_auth, NULL}},
         .operands = {"BACKUP or DATADIR", "FILE"},
     };
