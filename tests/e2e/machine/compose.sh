@@ -22,6 +22,16 @@ exits_in() { # MEMBER STATUS COMMAND...
     [ $? = "$2" ]
 }
 
+# With podman 4.3, "run --rm" always succeeds, so only the result shows that raftctl has timed out.
+service_shows_health() {
+    docker compose run --rm raftctl status | grep 'can lose 1 more member'
+}
+
+service_saves() { # FILE OPTION...
+    docker compose run --rm raftctl backup "${@:2}" "$1"
+    raftd verify - < <(as_operator "cat admin/$1" </dev/null)
+}
+
 has_own_copy() { # MEMBER KEY VALUE
     eventually "$1 has the key $2" 10 prints "$3" raftctl -servers "$1" get -stale "$2"
 }
@@ -55,7 +65,7 @@ matches "the image for kubeadm has the program etcd" '^etcd Version' \
 check "the last release has an image" load_last_release
 type_example compose "s/raftd:$version/raftd:$first_version/
     /^cd /a sed -i s/raftd:$version/raftd:$first_version/ compose.yaml"
-matches "the service raftctl shows the status" 'can lose 1 more member' "$typed"
+eventually "the service raftctl shows the status" 10 service_shows_health
 prints_nothing "docker-compose has no complaint" as_operator "docker-compose --profile '*' config --quiet 2>&1"
 read -r network gateway < <(docker network inspect --format '{{range .Subnets}}{{.Subnet}} {{.Gateway}}{{end}}' raftd_default)
 check "the test joins the containers' network" reach_containers "$network" "$gateway"
@@ -79,8 +89,7 @@ equals "they run $version" 3 "$(members_on "$version")"
 
 eventually "the image's health check passes" 10 prints healthy docker inspect --format '{{.State.Health.Status}}' raftd-alpha-1
 eventually "a key is written" 10 raftctl put first 1
-docker compose run --rm raftctl backup today.dump
-check "the service raftctl saves a backup in the directory admin" raftd verify - < <(as_operator 'cat admin/today.dump')
+eventually "the service raftctl saves a backup in the directory admin" 10 service_saves today.dump
 check "a client without a certificate is kept out" exits_in alpha 2 raftctl get -stale first
 for published in 4001 4002 4003; do
     eventually "port $published forwards a write from the host" 10 as_operator \
@@ -124,8 +133,7 @@ has_backup_of() { # MEMBER
 for member in alpha beta gamma; do eventually "$member has a backup" 10 has_backup_of $member; done
 equals "that of alpha has outlived its data, and no restart has made another" "-n1-" \
     "$(on alpha ls "$(docker volume inspect --format '{{.Mountpoint}}' raftd_alpha-backups)" | grep -o -- '-n[0-9]*-' | xargs)"
-docker compose run --rm raftctl backup -before 1000000 scheduled.dump
-check "the service raftctl fetches one into the directory admin" raftd verify - < <(as_operator 'cat admin/scheduled.dump')
+eventually "the service raftctl fetches one into the directory admin" 10 service_saves scheduled.dump -before 1000000
 
 # ---- a first start in the opposite order ----
 

@@ -170,6 +170,13 @@ load_build_stage() {
         tar -C "$dir" -c scripts | ssh operator@alpha tar -x
 }
 
+# slow_health_check: after load_build_stage. Under emulation, podman alone can need five seconds of
+# CPU time for each check, which is the image's timeout.
+slow_health_check() {
+    as_operator "sed -i '/^HEALTHCHECK/s/--.* CMD/--interval=20s --timeout=1m --start-period=${patience}s CMD/' \
+        scripts/containers/Containerfile"
+}
+
 # load_offsite_stage: after load_build_stage, the same for the stage that installs packages.
 load_offsite_stage() {
     "$top/scripts/containers/add-offsite-tools.sh" "$dir/stage/image" &&
@@ -185,6 +192,7 @@ begin_containers() {
     await_boot alpha
     check "podman starts" start_podman
     check "it has the compiled programs" load_build_stage
+    check "and time for their health check" slow_health_check
     typed_in=as_operator type_example image
     check "the tag of the image is the version" on alpha podman image exists "raftd:$version"
 }
